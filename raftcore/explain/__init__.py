@@ -3,6 +3,7 @@
 All functions are pure and take a view or an event: why_no_leader, why_not_committed, why_pending (a
 client without an answer) and why_refused (a vote, an append, a request or a dropped message).
 
+For a wait, diagnosis.py finds the obstacles as data, and answer.py puts them into words.
 fates.py says whether an entry can still be lost, and winners.py who can win an election.
 """
 

@@ -1,9 +1,16 @@
-"""Finds removed servers whose elections depose the leaders of the cluster (thesis 4.2.3)."""
+"""Finds servers whose elections depose the leaders of the cluster (thesis 4.2.3)."""
 
-from raftcore.explain.connectivity import has_enough_support, is_running, somebody_can_win
+from raftcore.explain.connectivity import (
+    has_enough_support,
+    is_running,
+    reachable_voters,
+    somebody_can_win,
+)
 from raftcore.explain.eligible_leaders import has_disruptive_server
+from raftcore.explain.obstacles import Kind, Obstacle
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
+from raftcore.vocabulary.quorum import is_quorum
 
 
 def disruptive_servers(view: ClusterView) -> list[ServerId]:
@@ -16,6 +23,24 @@ def disruptive_servers(view: ClusterView) -> list[ServerId]:
     outsiders = [server for server in view.servers.values() if server.id not in members]
     names = [server.id for server in outsiders if _disrupts(view, server)]
     return names if names and somebody_can_win(view) else []
+
+
+def disconnected_candidates(view: ClusterView) -> list[Obstacle]:
+    """The candidates that can't hear the last leader, but whose terms reach it and depose it."""
+    may_ignore_terms = view.config.leader_guard or view.has_nodes or not view.uses("hears_leader")
+    if may_ignore_terms or view.last_elected is None:
+        return []
+    leader = view.servers[view.last_elected]
+    listeners = reachable_voters(view, leader, leader.configuration)
+    if not is_running(leader) or not is_quorum(leader.configuration, listeners):
+        return []  # The leader was lost in any case.
+    obstacles = []
+    for server in filter(is_running, view.servers.values()):
+        is_rival = server.role is CANDIDATE and server.current_term > view.last_elected_term
+        is_heard = any((server.id, name) not in view.cut_ms for name in listeners)
+        if is_rival and is_heard and (leader.id, server.id) in view.cut_ms:
+            obstacles.append(Obstacle(Kind.DISCONNECTED_CANDIDATE, server.id, leader.id))
+    return obstacles
 
 
 def _disrupts(view: ClusterView, server: ServerView) -> bool:

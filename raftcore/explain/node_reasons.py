@@ -59,7 +59,7 @@ def known_reason(view: ClusterView, reason: Reason) -> Reason:
 
 
 def recent_departure(view: ClusterView, rules: Container[ProgressRule]) -> str:
-    """The latest departure from one of these rules, as a sentence to append; "" if none is recent.
+    """The latest departure from one of these rules, as a sentence; "" if none is recent.
 
     A departure is left out if its server has entered another term since then.
     """
@@ -72,7 +72,7 @@ def recent_departure(view: ClusterView, rules: Container[ProgressRule]) -> str:
     latest_departure = max(departures, key=lambda departure: departure.at_ms, default=None)
     if not latest_departure:
         return ""
-    return f" At {latest_departure.at_ms:,.0f} ms, {latest_departure.sentence}."
+    return f"At {latest_departure.at_ms:,.0f} ms, {latest_departure.sentence}."
 
 
 def why_refused_at(trace: Trace, position: int) -> str:

@@ -38,12 +38,12 @@ _VOTE_SENTENCES = {
 # Shorter forms of _VOTE_SENTENCES, which follow a server's name in a longer sentence.
 _VOTE_PREDICATES = {
     Reason.UNKNOWN: "refused without reporting why",
-    Reason.STALE_TERM: "refused because of a later term (§5.1)",
-    Reason.ALREADY_VOTED: "refused after voting for another candidate (§5.2)",
-    Reason.LOG_BEHIND: "refused because of a more up-to-date log (§5.4.1)",
+    Reason.STALE_TERM: "refused because of a later term",
+    Reason.ALREADY_VOTED: "refused after voting for another candidate",
+    Reason.LOG_BEHIND: "refused because of a more up-to-date log",
     Reason.LEADER_HEARD: (
         "refused after leading, hearing from a leader or starting within the shortest election "
-        "timeout (thesis 4.2.3)"
+        "timeout"
     ),
 }
 # These sentences say what the leader must do, not what it does, since another Raft may differ.

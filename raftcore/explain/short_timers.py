@@ -6,23 +6,27 @@ from raftcore.explain.timing import broadcast_ms, client_round_trip_ms, timing_p
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.regions import placed_servers
 
+SHORT_TIMERS_TEXT = (
+    "Some timers are too short for these regions, where a write may take {:,.0f} ms."
+)
+
 
 def timer_note(config: Config) -> str:
-    """Sentences to append if timers are too short for the distances; otherwise ""."""
-    if not config.round_trips_ms:
+    """Sentences on timers that are too short for the distances; "" if there are none."""
+    if not longer_timers(config):
         return ""
-    timers = _longer_timers(config)
-    if not timers:
-        return ""
-    keywords = ", ".join(f"{name}={value}" for name, value in timers.items())
-    return (
-        " Some timers are too short for these regions, where a write may take "
-        f"{_write_ms(config):,.0f} ms. Start the cluster with {keywords}."
-    )
+    return f"{SHORT_TIMERS_TEXT.format(write_ms(config))} {timer_advice(config)}"
 
 
-def _longer_timers(config: Config) -> dict[str, object]:
+def timer_advice(config: Config) -> str:
+    keywords = ", ".join(f"{name}={value}" for name, value in longer_timers(config).items())
+    return f"Start the cluster with {keywords}."
+
+
+def longer_timers(config: Config) -> dict[str, object]:
     """The settings to raise. Each allows for those before it, so that one change is enough."""
+    if not config.round_trips_ms:
+        return {}
     timers: dict[str, object] = {}
     election_ms = 0
     if _distance_disturbs_elections(config):
@@ -31,14 +35,14 @@ def _longer_timers(config: Config) -> dict[str, object]:
         election_ms = _round_up(max(longest_ms, 2 * shortest_ms))
         timers["election_timeout_ms"] = shortest_ms, election_ms
 
-    write_ms = _write_ms(config)
-    if config.client_retry_ms <= write_ms:
-        timers["client_retry_ms"] = _round_up(2 * write_ms)
+    duration_ms = write_ms(config)
+    if config.client_retry_ms <= duration_ms:
+        timers["client_retry_ms"] = _round_up(2 * duration_ms)
 
     # A client's first command waits for an election, a redirect, its session and its own entry.
-    first_command_ms = 2 * election_ms + 3 * write_ms
+    first_command_ms = 2 * election_ms + 3 * duration_ms
     # After a fault, the client may also have to try every server.
-    failover_ms = 2 * first_command_ms + len(placed_servers(config)) * 2 * write_ms
+    failover_ms = 2 * first_command_ms + len(placed_servers(config)) * 2 * duration_ms
     if config.client_limit_ms <= first_command_ms:
         timers["client_limit_ms"] = _round_up(failover_ms)
     if config.client_sessions and config.session_timeout_ms <= first_command_ms:
@@ -54,7 +58,7 @@ def _distance_disturbs_elections(config: Config) -> bool:
     return are_votes_late or not timing_problem(config.replace(regions=(), round_trips_ms=()))
 
 
-def _write_ms(config: Config) -> float:
+def write_ms(config: Config) -> float:
     """An upper bound for a write, which holds even if the leader needs its farthest follower."""
     return client_round_trip_ms(config) + broadcast_ms(config)
 

@@ -9,21 +9,24 @@ from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
+from raftcore.explain.answer import is_cut_both_ways
 from raftcore.explain.connectivity import (
+    can_commit,
     clause,
     faulty_links_text,
     has_poor_links,
     is_running,
-    problem_between,
+    join_clauses,
     reachable_voters,
-    somebody_can_win,
 )
-from raftcore.explain.election import SLOW_TIMER_MS, first_election_timeout
+from raftcore.explain.diagnosis import majority_obstacles, possible_leaders
+from raftcore.explain.election import SLOW_TIMER_MS, first_election_timeout, viable_candidates
+from raftcore.explain.obstacles import Kind, Obstacle, link_problem_of, obstacles_to
 from raftcore.explain.winners import can_win
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum
-from raftcore.vocabulary.wording import join_with_and
+from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.quorums import quorums, tally, true_followers
 
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
@@ -99,11 +102,11 @@ def why_no_quorum(view: ClusterView) -> str:
     running_voters = [name for name in configuration.all_voters if is_running(view.servers[name])]
     if not configuration.all_voters:
         return "no server is a voter yet"
-    if somebody_can_win(view):
+    if any(can_commit(view, leader) for leader in view.leaders) or possible_leaders(view):
         return ""
+    if not running_voters:
+        return "no voter is running"
     if not is_quorum(configuration, running_voters):
-        if not running_voters:
-            return "no voter is running"
         verb = "is" if len(running_voters) == 1 else "are"
         return f"only {tally(quorums(configuration, running_voters))} servers {verb} running"
     if not any(
@@ -111,7 +114,7 @@ def why_no_quorum(view: ClusterView) -> str:
         for name in running_voters
     ):
         return f"{faulty_links_text(view)} leave no connected majority"
-    return ""
+    return "each server that reaches a majority has an outdated log"
 
 
 def _is_possible_text(view: ClusterView) -> str:
@@ -127,19 +130,6 @@ def _in_time_suffix(view: ClusterView, leader: ServerView) -> str:
 def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
     """Whether a running leader can't commit. With a replaced `is_quorum`, that is unknown."""
     return view.uses("is_quorum") and not leader.paused and not can_commit(view, leader)
-
-
-def can_commit(view: ClusterView, leader: ServerView) -> bool:
-    """Whether a quorum can hear this leader, answer it, and is in no later term."""
-    reachable_names = reachable_voters(view, leader, leader.configuration)
-    return is_running(leader) and is_quorum(
-        leader.configuration,
-        [name for name in reachable_names if not _is_in_later_term(view, name, leader)],
-    )
-
-
-def _is_in_later_term(view: ClusterView, name: ServerId, leader: ServerView) -> bool:
-    return view.servers[name].current_term > leader.current_term
 
 
 # ---- leaders
@@ -189,7 +179,7 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
         return _isolated_text(view, leader)
     supporters = true_followers(view, leader)
     if not view.reports_roles:  # no server reports whom it follows
-        return f"{opening}{_absent_text(view, leader, supporters)}."
+        return f"{opening}{_absent_text(view, leader)}."
     # A leader is new until it has heard from a quorum. Another Raft does not report when it has.
     is_new = not leader.node and leader.quorum_heard_ms is None
     commit_index = min(leader.commit_index, leader.log.last_index)  # a bug may commit past the end
@@ -197,7 +187,7 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if is_new and not has_committed and not is_quorum(leader.configuration, supporters):
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
     followers = _followers_text(view, leader, supporters - {leader.id})
-    return f"{opening}, and {followers}{_absent_text(view, leader, supporters)}."
+    return f"{opening}, and {followers}{_absent_text(view, leader)}."
 
 
 def _followers_text(view: ClusterView, leader: ServerView, followers: set[ServerId]) -> str:
@@ -222,69 +212,60 @@ def _followers_text(view: ClusterView, leader: ServerView, followers: set[Server
 
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:
-    """A sentence on a leader that can't commit, and on who may replace it or still follows it."""
-    opening = f"{leader.id} leads term {leader.current_term}"
-    reachable_peers = [
-        name for name in reachable_voters(view, leader, leader.configuration) if name != leader.id
-    ]
-    in_time = _in_time_suffix(view, leader)
-    if is_quorum(leader.configuration, [leader.id, *reachable_peers]):
-        later_term_peers = [
-            name for name in reachable_peers if _is_in_later_term(view, name, leader)
-        ]
-        reason = clause(later_term_peers, "is in a later term")
-        return f"{opening}, but {reason}: it can't commit{in_time}."
-    peers_text = f"only {join_with_and(reachable_peers)}" if reachable_peers else "no other server"
-    text = f"{opening}, but {peers_text} can answer it{in_time}: it can't commit{in_time}."
-    if any(
-        is_running(server) and (server.role is Role.CANDIDATE or server.pre_votes)
-        for server in view.servers.values()
-    ):
-        return f"{text} {election_text(view)}"
-    unaware_followers = [
-        name
-        for name in leader.configuration.all_voters
-        if name in view.followers_of(leader) and name not in (leader.id, *reachable_peers)
-    ]
-    if not unaware_followers or not view.reports_roles:
-        return text
-    verb = "follows" if len(unaware_followers) == 1 else "follow"
-    return f"{text} {join_with_and(unaware_followers)} still {verb} it."
+    """A sentence on why a leader can't commit, and on who may replace it."""
+    opening = (
+        f"{leader.id} leads term {leader.current_term}, "
+        f"but can't commit{_in_time_suffix(view, leader)}"
+    )
+    obstacles = majority_obstacles(view, leader)
+    if not obstacles:
+        voters = reachable_voters(view, leader, leader.configuration)
+        names = [name for name in voters if view.servers[name].current_term > leader.current_term]
+        return f"{opening}: {clause(names, 'is in a later term')}."
+    cut_names = [obstacle.address for obstacle in obstacles if is_cut_both_ways(view, obstacle)]
+    other_obstacles = [obstacle for obstacle in obstacles if obstacle.address not in cut_names]
+    clauses = _obstacle_clauses(view, other_obstacles)
+    if cut_names:
+        clauses.append(f"it is cut off from {join_with_and(cut_names)}")
+    text = f"{opening}: {join_clauses(clauses)}"
+    if viable_candidates(view):
+        return f"{text}. {election_text(view)}"
+    if not other_obstacles and view.reports_roles and view.followers_of(leader) >= set(cut_names):
+        verb = "has" if len(cut_names) == 1 else "have"
+        return f"{text}, which {verb} not timed out yet."
+    return f"{text}."
 
 
-def _absent_text(view: ClusterView, leader: ServerView, supporters: Iterable[ServerId]) -> str:
-    """Why the other voters do not follow, such as "; S1 is crashed, S4 and S5 are cut off".
+def _absent_text(view: ClusterView, leader: ServerView) -> str:
+    """Why the other voters do not follow, such as "; S1 is down, S4 and S5 are cut off".
 
     The result is "" if they just have not heard from the leader yet.
     """
-    absent_servers = [
-        view.servers[name] for name in leader.configuration.all_voters if name not in supporters
-    ]
-    groups: dict[str, list[ServerId]] = {}
-    for server in absent_servers:
-        groups.setdefault(_why_absent(view, leader, server), []).append(server.id)
-    clauses = [clause(names, reason) for reason, names in groups.items() if reason]
+    clauses = _obstacle_clauses(view, obstacles_to(view, leader, leader.configuration.all_voters))
     return f"; {', '.join(clauses)}" if clauses else ""
 
 
-def _why_absent(view: ClusterView, leader: ServerView, server: ServerView) -> str:
-    """Why a server can't follow this leader, as a predicate; "" if it can."""
-    hears = (leader.id, server.id) not in view.cut_ms
-    answers = (server.id, leader.id) not in view.cut_ms
+def _obstacle_clauses(view: ClusterView, obstacles: Iterable[Obstacle]) -> list[str]:
+    groups: dict[str, list[ServerId]] = {}
+    for obstacle in obstacles:
+        groups.setdefault(_short_predicate(view, obstacle), []).append(obstacle.address)
+    return [clause(names, predicate) for predicate, names in groups.items()]
+
+
+def _short_predicate(view: ClusterView, obstacle: Obstacle) -> str:
+    """Why a server can't follow the leader, in few enough words for the status line."""
+    server = view.servers[obstacle.address]
     if server.halted:
-        return "is halted"
-    if not server.alive:
-        return "is crashed"
-    if server.paused:
-        return "is paused"
-    if not hears and not answers:
+        return "has halted"
+    if obstacle.kind is Kind.STOPPED:
+        return "is paused" if server.alive else "is down"
+    if is_cut_both_ways(view, obstacle):
         return "is cut off"
-    if not answers:
+    if (server.id, obstacle.peer) in view.cut_ms:
         return "can't answer it"
-    if not hears:
+    if (obstacle.peer, server.id) in view.cut_ms:
         return "does not hear it"
-    problem = problem_between(view, leader, server)
-    return f"has a {problem} link" if problem else ""
+    return f"has a {link_problem_of(view, obstacle)} link"
 
 
 # ---- elections
@@ -292,24 +273,32 @@ def _why_absent(view: ClusterView, leader: ServerView, server: ServerView) -> st
 
 def election_text(view: ClusterView) -> str:
     """A sentence on who may become the next leader; "" if no server can become a candidate."""
-    running_servers = [server for server in view.servers.values() if is_running(server)]
-    candidates = [server for server in running_servers if server.role is Role.CANDIDATE]
+    # A hopeless candidate in a minority must not hide the majority's election.
+    contenders = viable_candidates(view)
+    candidates = [server for server in contenders if server.role is Role.CANDIDATE]
     term = max((server.current_term for server in candidates), default=0)
     rivals = [server for server in candidates if server.current_term == term]
     names = join_with_and(server.id for server in rivals)
     if len(rivals) == 1:
-        return (
-            f"{names} is a candidate in term {term} and has the votes of "
-            f"{tally(quorums(rivals[0].configuration, rivals[0].votes))}."
-        )
+        return f"{names} is a candidate in term {term}, with {_votes_text(rivals[0])}."
     if rivals:  # name no winner, since the exercises ask for it
         return f"{names} are competing for votes in term {term}."
-    pre_candidates = [server.id for server in running_servers if server.pre_votes]
+    pre_candidates = [server.id for server in contenders if server.pre_votes]
     if pre_candidates:
         if len(pre_candidates) == 1:
             return f"{pre_candidates[0]} asks who would vote for it."
         return f"{join_with_and(pre_candidates)} ask who would vote for them."
     return _next_timeout_text(view)
+
+
+def _votes_text(candidate: ServerView) -> str:
+    groups = quorums(candidate.configuration, candidate.votes)
+    if len(groups) > 1:
+        return f"the votes of {tally(groups[:1])} old and {tally(groups[1:])} new voters"
+    [group] = groups
+    if group.is_met:
+        return "the votes of a majority"
+    return f"{len(group.counted_voters)} of the {counted(group.majority, 'vote')} it needs"
 
 
 def _next_timeout_text(view: ClusterView) -> str:

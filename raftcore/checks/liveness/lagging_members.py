@@ -6,9 +6,14 @@ without a no-op can't commit (§5.4.2). A test that reads the stores needs those
 
 from raftcore._support.reprs import short_repr
 from raftcore.checks.liveness.convergence import check_convergence, why_not_converged
-from raftcore.explain import why_no_leader, why_not_committed
-from raftcore.explain.connectivity import clauses_by_server, paused_prefix
-from raftcore.explain.wait_causes import with_timeout_causes
+from raftcore.explain.answer import Statement, join_sentences, word_answer
+from raftcore.explain.commit import describe_replication
+from raftcore.explain.connectivity import (
+    clauses_by_server,
+)
+from raftcore.explain.diagnosis import Outlook, diagnose
+from raftcore.explain.election import describe_leadership
+from raftcore.explain.obstacles import Need, Wait
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 
@@ -16,7 +21,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 def converged_leader(view: ClusterView) -> ServerId | None:
     """The leader, if every running member has applied its whole log and has the same store."""
     leader = _settled_leader(view)
-    if leader is None:
+    if leader is None or _halted_members(view):
         return None
     stores = (server.encoded_store for server in _running_members(view, leader))
     return None if any(map(leader.encoded_store.differing_keys, stores)) else leader.id
@@ -24,6 +29,8 @@ def converged_leader(view: ClusterView) -> ServerId | None:
 
 def is_wait_over(view: ClusterView) -> bool:
     """Whether the cluster has converged, or nothing is left that could make its stores equal."""
+    if _halted_members(view) and not view.nemesis:  # Only a nemesis may restart them.
+        return _settled_leader(view) is not None
     if view.pending or view.workload or view.nemesis:
         return converged_leader(view) is not None
     return _settled_leader(view) is not None
@@ -51,27 +58,50 @@ def describe_divergence(view: ClusterView) -> str:
     )
 
 
+def describe_halts(view: ClusterView) -> str:
+    """Sentences on the members that have stopped by themselves, and why; "" if there are none."""
+    sentences = [
+        f"{server.id} has halted: {server.halted.rstrip('.')}." for server in _halted_members(view)
+    ]
+    if not sentences:
+        return ""
+    return join_sentences(*sentences, "Repair and restart a halted server, or remove it")
+
+
 def describe_lag(view: ClusterView) -> str:
     """Sentences on who is behind and why, in a view that has no `converged_leader`."""
     if view.leader is None:
-        text = f"There is no leader with a majority. {why_no_leader(view)}"
-        return with_timeout_causes(view, text, view.configuration.members)
+        diagnosis = diagnose(view, Wait(Need.COMMIT))
+        return word_answer(view, diagnosis, describe_leadership(view, diagnosis))
     leader = view.servers[view.leader]
     lags = _lagging_members(view, leader)
-    awaited = list(lags)
-    sentences = [_describe_members(view, leader, lags)] if lags else []
-    if not lags and (problem := why_not_converged(view)):
+    parties = set(lags)
+    sentences = []
+    sections = ["§5.3"]
+    if lags:
+        sentences.append(f"{clauses_by_server(lags, lags.__getitem__)}.")
+    elif problem := why_not_converged(view):
         sentences.append(f"{problem}.")
     if leader.changes_membership:
-        awaited += leader.configuration.learners
+        parties.update(leader.configuration.learners)
     if leader.transfer:
-        target = leader.transfer.target
-        awaited.append(target)
-        sentences.append(f"{leader.id} is transferring its leadership to {target} (thesis 3.10).")
-    text = " ".join(sentences)
-    if paused_prefix(leader) not in text:
-        text = paused_prefix(leader) + text
-    return with_timeout_causes(view, text, awaited)
+        parties.add(leader.transfer.target)
+        sentences.append(f"{leader.id} is transferring its leadership to {leader.transfer.target}.")
+        sections.append("thesis 3.10")
+    diagnosis = diagnose(view, Wait(Need.COMMIT, tuple(sorted(parties))))
+    if not leader.reports_log and leader.id in lags:
+        sentences.append("A leader commits entries of earlier terms only with one of its own.")
+        sections.append("§5.4.2")
+    elif diagnosis.outlook is Outlook.PROGRESS and leader.commit_index < leader.log.last_index:
+        replication = describe_replication(view, leader, leader.log.last_index)
+        sentences.append(replication.text)
+        sections += replication.sections
+    return word_answer(view, diagnosis, Statement(join_sentences(*sentences), *sections))
+
+
+def _halted_members(view: ClusterView) -> list[ServerView]:
+    members = (view.servers[name] for name in view.configuration.members)
+    return [server for server in members if server.halted]
 
 
 def _settled_leader(view: ClusterView) -> ServerView | None:
@@ -103,16 +133,6 @@ def _difference(view: ClusterView, leader: ServerView, server: ServerView) -> st
     if record.is_lost(server.log, index) and not record.is_lost(leader.log, index):
         return f"has applied an entry at index {index} that {leader.id} does not have"
     return ""
-
-
-def _describe_members(view: ClusterView, leader: ServerView, lags: dict[ServerId, str]) -> str:
-    """Say how far each member is behind, and why the leader has not committed its whole log."""
-    text = f"{clauses_by_server(lags, lags.__getitem__)}."
-    if leader.commit_index < leader.log.last_index:
-        return f"{text} {why_not_committed(view, leader.log.last_index, leader.id)}"
-    if not leader.reports_log and leader.id in lags:
-        text += " A leader commits entries of earlier terms only with one of its own. §5.4.2"
-    return text
 
 
 def _lagging_members(view: ClusterView, leader: ServerView) -> dict[ServerId, str]:

@@ -24,7 +24,7 @@ def timing_requirement_text(config: Config) -> tuple[str, bool]:
     'Elections may fail again and again: a round trip takes up to 171 ms'
     """
     if note := timer_note(config):
-        return note.strip(), True
+        return note, True
     reply_ms = round_trip_ms(config) + config.sync_ms
     timeout_ms = config.election_timeout_ms[0]
     comparison = (

@@ -11,6 +11,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from raftcore.explain.connectivity import can_commit
 from raftcore.explain.fates import Fate, entry_fate, fate_wordings, may_have_lost
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
@@ -19,7 +20,6 @@ from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.models.log_search import first_conflict, holds
-from widgets.text.cluster_status import can_commit
 from widgets.text.commands import line_text
 from widgets.text.format import clip
 

@@ -10,6 +10,7 @@ from math import inf
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.explain.connectivity import can_commit
 from raftcore.trace.fold import apply_event
 from raftcore.trace.selection import EventTypes
 from raftcore.trace.trace import Trace
@@ -17,7 +18,6 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import ServerId, Term
 from widgets.models.samples import Span
-from widgets.text.cluster_status import can_commit
 from widgets.thinning import Values, thinned
 
 MAX_SPANS = 200

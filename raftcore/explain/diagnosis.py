@@ -1,0 +1,263 @@
+"""Finds the obstacles of a wait, for Why?, timeouts, convergence and the status line alike.
+
+A wait needs a leader that reaches a majority and all parties. If no server can be that leader, the
+obstacles are the faults whose repair would give it one. Otherwise they are what slows it down.
+"""
+
+from collections.abc import Collection, Sequence
+from enum import Enum, auto
+from itertools import combinations
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore._support.persistent_map import Map
+from raftcore.explain.connectivity import (
+    can_commit,
+    connected_groups,
+    may_campaign,
+    missing_voters,
+    reachable_voters,
+)
+from raftcore.explain.delays import find_delays, unfit_settings
+from raftcore.explain.obstacles import (
+    Kind,
+    Obstacle,
+    Wait,
+    is_connected,
+    obstacles_to,
+    stopped_among,
+)
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import LEADER, Address, ServerId
+from raftcore.vocabulary.quorum import is_quorum
+
+
+class Outlook(Enum):
+    """What becomes of a wait if no link or server changes."""
+
+    PROGRESS = auto()
+    ELECTION = auto()
+    LEADER_OUT_OF_REACH = auto()
+    NO_MAJORITY = auto()
+
+
+class Repair(Struct, frozen=True):
+    """One way to end a wait: the servers that must run again, and whether links must be healed."""
+
+    servers: tuple[ServerId, ...]
+    heals: bool
+
+
+class Diagnosis(Struct, frozen=True):
+    """Why a wait goes on.
+
+    Attributes:
+        obstacles: The faults and limits that matter to this wait, and no others.
+        leaders: The server that can end the wait or, before an election, those that can win it.
+        repairs: The smallest repairs, each of which is enough to unblock the wait.
+        minority: The parties' side of a partition, if its lack of a majority blocks the wait.
+    """
+
+    outlook: Outlook
+    obstacles: Sequence[Obstacle]
+    leaders: Sequence[ServerId] = ()
+    repairs: Sequence[Repair] = ()
+    minority: Sequence[Address] = ()
+
+    @property
+    def is_blocked(self) -> bool:
+        return self.outlook in (Outlook.LEADER_OUT_OF_REACH, Outlook.NO_MAJORITY)
+
+
+def diagnose(view: ClusterView, wait: Wait) -> Diagnosis:
+    """Find what holds up a wait at this moment."""
+    leaders = list(wait.servers) or _working_leaders(view)
+    if not leaders and not view.uses("is_quorum"):  # It is unknown who could be elected.
+        return Diagnosis(Outlook.PROGRESS, unfit_settings(view, is_election=True))
+    candidates = leaders or possible_leaders(view)
+    if not candidates:
+        return _without_majority(view, wait)
+    in_reach = [name for name in candidates if _reaches_all(view, name, wait.parties)]
+    if not in_reach or stopped_among(view, wait.parties):
+        return _out_of_reach(view, wait, candidates, heals=not in_reach)
+    if leaders:
+        delays = find_delays(view, wait, view.servers[in_reach[0]])
+        return Diagnosis(Outlook.PROGRESS, delays, in_reach)
+    # A party's link matters already, since the server at its other end may win.
+    obstacles = _why_leader_was_lost(view) + _broken_links(view, wait.parties, candidates)
+    obstacles += find_delays(view, wait, None)
+    return Diagnosis(Outlook.ELECTION, list(dict.fromkeys(obstacles)), candidates)
+
+
+def possible_leaders(view: ClusterView) -> list[ServerId]:
+    """The servers that can lead with a majority while links and servers stay as they are."""
+    stopped_names = set(stopped_among(view, view.servers))
+    return [
+        name
+        for name, server in view.servers.items()
+        if _can_lead(server, _supporters(view, server), stopped_names)
+    ]
+
+
+def majority_obstacles(view: ClusterView, leader: ServerView) -> list[Obstacle]:
+    """What keeps a running server from reaching a majority; empty if it reaches one."""
+    reachable_names = reachable_voters(view, leader, leader.configuration)
+    return obstacles_to(view, leader, missing_voters(leader.configuration, reachable_names))
+
+
+def _working_leaders(view: ClusterView) -> list[ServerId]:
+    leaders = sorted(view.leaders, key=lambda leader: -leader.current_term)
+    if view.uses("is_quorum"):
+        return [leader.id for leader in leaders if can_commit(view, leader)]
+    return [leader.id for leader in leaders if not leader.paused]
+
+
+def _supporters(view: ClusterView, server: ServerView) -> set[ServerId]:
+    """The voters that would follow a server or vote for it (§5.4.1), if they all were running."""
+    compares_logs = view.reports_logs and view.uses("answer_request_vote")
+    names = set()
+    for name in server.configuration.all_voters:
+        voter = view.servers[name]
+        follows = server.role is LEADER and voter.current_term <= server.current_term
+        is_ahead = compares_logs and voter.log.end > server.log.end
+        if is_connected(view, server.id, name) and (follows or not is_ahead):
+            names.add(name)
+    return names
+
+
+def _can_lead(server: ServerView, supporters: set[ServerId], stopped_names: set[ServerId]) -> bool:
+    if server.id in stopped_names or not may_campaign(server):
+        return False
+    return is_quorum(server.configuration, supporters - stopped_names)
+
+
+def _reaches_all(view: ClusterView, server: ServerId, parties: Collection[Address]) -> bool:
+    return all(is_connected(view, server, party) for party in parties)
+
+
+def _broken_links(
+    view: ClusterView, addresses: Collection[Address], servers: Collection[ServerId]
+) -> list[Obstacle]:
+    return [
+        Obstacle(Kind.DISCONNECTED, address, server)
+        for address in addresses
+        for server in servers
+        if not is_connected(view, server, address)
+    ]
+
+
+def _why_leader_was_lost(view: ClusterView) -> list[Obstacle]:
+    if view.last_elected not in view.configuration.all_voters:
+        return []
+    leader = view.servers[view.last_elected]
+    return obstacles_to(view, leader, [leader.id]) or majority_obstacles(view, leader)
+
+
+def _out_of_reach(view: ClusterView, wait: Wait, leaders: list[ServerId], heals: bool) -> Diagnosis:
+    """Diagnose a wait with a party that has stopped, or is disconnected from every leader."""
+    stopped_names = stopped_among(view, wait.parties)
+    obstacles = [Obstacle(Kind.STOPPED, name) for name in stopped_names]
+    links = _broken_links(view, wait.parties, leaders) if heals else []
+    minority = [] if wait.servers else _minority(view, {link.address for link in links})
+    healed_view = _healed(view)
+    repairs = []
+    if not heals or any(_reaches_all(healed_view, name, wait.parties) for name in leaders):
+        repairs.append(Repair(tuple(stopped_names), heals))
+    else:
+        obstacles += unfit_settings(view, is_election=True)
+    return Diagnosis(Outlook.LEADER_OUT_OF_REACH, obstacles + links, leaders, repairs, minority)
+
+
+def _minority(view: ClusterView, parties: Collection[Address]) -> list[Address]:
+    """The side of a partition that has all these parties and some voters, but no majority."""
+    if not parties or not view.uses("is_quorum"):
+        return []
+    configuration = view.configuration
+    addresses = sorted({*parties, *configuration.all_voters})
+    for side in connected_groups(addresses, view.cut_ms):
+        has_voters = not set(side).isdisjoint(configuration.all_voters)
+        if set(parties).issubset(side) and has_voters and not is_quorum(configuration, side):
+            return side
+    return []
+
+
+# ---- without a majority
+
+
+def _without_majority(view: ClusterView, wait: Wait) -> Diagnosis:
+    configuration = view.configuration
+    voters = configuration.all_voters
+    repairs = _smallest_repairs(view, wait.parties)
+    running_voters = set(voters).difference(stopped_among(view, voters))
+    stopped_names = set(missing_voters(configuration, running_voters))
+    stopped_names.update(name for repair in repairs for name in repair.servers)
+    obstacles = [Obstacle(Kind.STOPPED, name) for name in sorted(stopped_names)]
+    if repairs and not any(repair.heals for repair in repairs):
+        return Diagnosis(Outlook.NO_MAJORITY, obstacles, repairs=repairs)
+
+    minority = _minority(view, wait.parties)
+    if minority:
+        other_side = [name for name in voters if name not in minority]
+        obstacles += _broken_links(view, wait.parties, other_side)
+    elif not all(repair.heals for repair in repairs):
+        obstacles += _dividing_links(view, [name for name in voters if name not in stopped_names])
+    elif _smallest_restarts(view, ()):  # Restarts would give a leader that a party can't reach.
+        obstacles += _broken_links(view, wait.parties, voters)
+    else:
+        obstacles += _dividing_links(view, voters)
+    if not repairs:
+        obstacles += unfit_settings(view, is_election=True)
+    return Diagnosis(Outlook.NO_MAJORITY, obstacles, repairs=repairs, minority=minority)
+
+
+def _healed(view: ClusterView) -> ClusterView:
+    return replace(view, links=Map(), cut_ms=Map())
+
+
+def _smallest_repairs(view: ClusterView, parties: Collection[Address]) -> list[Repair]:
+    """The repairs that take only restarts or only healing or, if there are none, both."""
+    repairs = [Repair(names, heals=False) for names in _smallest_restarts(view, parties)]
+    heals = [Repair(names, heals=True) for names in _smallest_restarts(_healed(view), parties)]
+    if not repairs:
+        return heals
+    return repairs + [repair for repair in heals if not repair.servers]
+
+
+def _smallest_restarts(
+    view: ClusterView, parties: Collection[Address]
+) -> list[tuple[ServerId, ...]]:
+    """The smallest sets of stopped servers with which some server can lead the parties."""
+    stopped_names = stopped_among(view, view.servers)
+    candidates = [
+        (server, _supporters(view, server))
+        for server in view.servers.values()
+        if _reaches_all(view, server.id, parties)
+    ]
+
+    def is_enough(names: tuple[ServerId, ...]) -> bool:
+        absent_names = set(stopped_names).difference(names)
+        if not absent_names.isdisjoint(parties):
+            return False
+        return any(_can_lead(server, voters, absent_names) for server, voters in candidates)
+
+    for count in range(len(stopped_names) + 1):
+        if restarts := list(filter(is_enough, combinations(stopped_names, count))):
+            return restarts
+    return []
+
+
+def _dividing_links(view: ClusterView, servers: Sequence[ServerId]) -> list[Obstacle]:
+    """The broken links among these servers, except those within a group that is too small."""
+    links = [link for link in _broken_links(view, servers, servers) if link.address < link.peer]
+    for group in groups_between(servers, links):
+        if not is_quorum(view.configuration, group):
+            links = [link for link in links if not {link.address, link.peer}.issubset(group)]
+    return links
+
+
+def groups_between(addresses: Sequence[Address], links: list[Obstacle]) -> list[list[Address]]:
+    """The groups that these broken links separate from each other."""
+    directions = {(link.address, link.peer) for link in links}
+    directions |= {(link.peer, link.address) for link in links}
+    return connected_groups(addresses, directions)

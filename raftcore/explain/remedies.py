@@ -1,0 +1,81 @@
+"""Says what would end or shorten a wait."""
+
+from collections.abc import Sequence
+from math import comb
+
+from raftcore.explain.connectivity import has_poor_links
+from raftcore.explain.diagnosis import Diagnosis, Outlook, Repair
+from raftcore.explain.obstacles import Kind
+from raftcore.explain.queues import queue_advice
+from raftcore.explain.short_timers import timer_advice
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.wording import join_with_and
+
+
+def is_plain_raft(view: ClusterView) -> bool:
+    """Whether all servers follow Raft's own rules, so that an answer may say what they will do."""
+    return not view.has_nodes and not view.replaced_rules
+
+
+def remedy_text(view: ClusterView, diagnosis: Diagnosis) -> str:
+    """Sentences on what to repair or to change; "" if there is nothing."""
+    if not diagnosis.repairs:
+        return delay_advice(view, diagnosis)
+    repairs = repairs_text(view, diagnosis.repairs)
+    if not is_plain_raft(view):
+        return f"To remove this obstacle, {repairs}."
+    # Otherwise, another leader may be elected that is within reach.
+    is_lasting = diagnosis.outlook is Outlook.NO_MAJORITY or diagnosis.minority
+    if is_lasting and not view.nemesis and not has_poor_links(view, view.servers.values()):
+        return f"Waiting won't help: {repairs}."
+    return f"To end the wait, {repairs}."
+
+
+def delay_advice(view: ClusterView, diagnosis: Diagnosis) -> str:
+    """Sentences on the settings that would shorten the wait, or ""."""
+    obstacles = {obstacle.kind: obstacle for obstacle in diagnosis.obstacles}
+    sentences = []
+    if (
+        Kind.REMOVED_CANDIDATE in obstacles
+    ):  # Each new leader resends data, so the load may be fine.
+        sentences.append("Crash a removed server, or turn on pre_vote.")
+    elif queue := obstacles.get(Kind.QUEUE) or obstacles.get(Kind.DATA_QUEUE):
+        sentences.append(queue_advice(view, queue))
+    elif Kind.BANDWIDTH in obstacles:
+        sentences.append("The wait would be shorter with a higher bandwidth_mbps.")
+    if Kind.REGION_TIMING in obstacles:
+        sentences.append(timer_advice(view.config))
+    return " ".join(sentences)
+
+
+def repairs_text(view: ClusterView, repairs: Sequence[Repair]) -> str:
+    """The repairs as an instruction, such as "heal the network, or restart S3"."""
+    choices = []
+    restarts = [repair.servers for repair in repairs if repair.heals]
+    if restarts == [()]:
+        choices.append("heal the network")
+    elif restarts:
+        choices.append(f"heal the network and {_restarts_text(view, restarts)}")
+    if restarts := [repair.servers for repair in repairs if not repair.heals]:
+        choices.append(_restarts_text(view, restarts))
+    return ", or ".join(choices)
+
+
+def _restarts_text(view: ClusterView, restarts: list[tuple[ServerId, ...]]) -> str:
+    """Offer a choice among equally large sets of servers if that is simple, or else name one."""
+    count = len(restarts[0])
+    names = sorted({name for servers in restarts for name in servers})
+    if count < len(names) and len(restarts) == comb(len(names), count):
+        verbs = " or ".join(sorted({_start_verb(view.servers[name]) for name in names}))
+        return f"{verbs} {'one' if count == 1 else count} of {join_with_and(names)}"
+    names_by_verb: dict[str, list[ServerId]] = {}
+    for name in restarts[0]:
+        names_by_verb.setdefault(_start_verb(view.servers[name]), []).append(name)
+    return " and ".join(f"{verb} {join_with_and(names)}" for verb, names in names_by_verb.items())
+
+
+def _start_verb(server: ServerView) -> str:
+    if server.halted:
+        return "repair and restart"
+    return "resume" if server.alive else "restart"

@@ -227,24 +227,32 @@ def _smallest_repairs(view: ClusterView, parties: Collection[Address]) -> list[R
 def _smallest_restarts(
     view: ClusterView, parties: Collection[Address]
 ) -> list[tuple[ServerId, ...]]:
-    """The smallest sets of stopped servers with which some server can lead the parties."""
+    """The smallest sets of stopped servers with which the next leader reaches the parties."""
     stopped_names = stopped_among(view, view.servers)
-    candidates = [
-        (server, _supporters(view, server))
-        for server in view.servers.values()
-        if _reaches_all(view, server.id, parties)
-    ]
+    candidates = [(server, _supporters(view, server)) for server in view.servers.values()]
 
     def is_enough(names: tuple[ServerId, ...]) -> bool:
         absent_names = set(stopped_names).difference(names)
         if not absent_names.isdisjoint(parties):
             return False
-        return any(_can_lead(server, voters, absent_names) for server, voters in candidates)
+        winners = [
+            server for server, voters in candidates if _can_lead(server, voters, absent_names)
+        ]
+        # A leader stays in office unless a voter has timed out. Otherwise, any of them may win.
+        winners = [server for server in winners if _is_unchallenged(view, server)] or winners
+        return bool(winners) and all(_reaches_all(view, server.id, parties) for server in winners)
 
     for count in range(len(stopped_names) + 1):
         if restarts := list(filter(is_enough, combinations(stopped_names, count))):
             return restarts
     return []
+
+
+def _is_unchallenged(view: ClusterView, server: ServerView) -> bool:
+    """Whether a server leads, and is not connected to any server in a later term."""
+    rivals = [peer for peer in view.servers.values() if peer.current_term > server.current_term]
+    is_challenged = any(is_connected(view, server.id, rival.id) for rival in rivals)
+    return server.role is LEADER and not is_challenged
 
 
 def _dividing_links(view: ClusterView, servers: Sequence[ServerId]) -> list[Obstacle]:

@@ -14,7 +14,9 @@ from pathlib import Path
 from raftcore._support.progress_line import ProgressLine
 from raftcore.cli.subcommands import Subcommands
 from raftcore.cluster.viewers import viewer
-from raftcore.conformance.scenarios import SCENARIOS
+from raftcore.conformance.premises import Premise, premises_in
+from raftcore.conformance.scenarios import SCENARIOS, SNAPSHOTS
+from raftcore.conformance.script import NOT_COMPACTED
 from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, check_node
 from raftcore.nodes import MitRaft, Program
 from raftcore.user_code.node_plugin import NodeType, is_node_type
@@ -213,3 +215,14 @@ def _details(result: ScenarioResult, args: argparse.Namespace) -> Iterator[str]:
     ignore_options = "".join(f' --ignore "{name}"' for name in args.ignore)
     options = f"{runs_option}{size_option}{ignore_options}"
     yield f"repeat it: --only {result.name} --seed {result.seed}{options}"
+    if _lacks_snapshots(result):
+        other_parts = " ".join(part for part in PARTS if part != SNAPSHOTS)
+        yield f"if your Raft has no snapshots, leave that part out: --only {other_parts}"
+
+
+def _lacks_snapshots(result: ScenarioResult) -> bool:
+    """Whether the scenario failed because no server ever took a snapshot."""
+    if not result.found or result.found.violation.property != NOT_COMPACTED:
+        return False
+    with result.cluster() as cluster:
+        return Premise.COMPACTED not in premises_in(cluster.trace)

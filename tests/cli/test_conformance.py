@@ -9,11 +9,20 @@ from pathlib import Path
 
 import psutil
 import pytest
+from helpers.node_mistakes import DoesNotSaveVote, WithoutSnapshots
 from helpers.paths import PLAIN_RAFT_PROGRAM, ROOT
+from solutions.plain_raft import PlainRaft
 
 from raftcore.cli import conformance
 from raftcore.cli.main import main
+from raftcore.conformance import script, suite
 from raftcore.nodes import Program
+
+
+class CompactsOnce(PlainRaft):
+    def on_snapshot(self, snapshot):
+        if not self.base:
+            super().on_snapshot(snapshot)
 
 
 @pytest.fixture
@@ -47,6 +56,21 @@ def test_a_failure_is_explained_once_and_saved_as_a_page(command):
     assert "FAILED with seeds 1, 2 (like first-election)" in output
     assert "repeat it: --only first-election --seed 1" in output
     assert [file.name for file in Path("raft-failures").iterdir()] == ["first-election.html"]
+
+
+@pytest.mark.parametrize(
+    "node, hint_count",
+    [(WithoutSnapshots, 1), (CompactsOnce, 0), (DoesNotSaveVote, 0)],
+)
+def test_only_a_node_without_snapshots_is_told_how_to_skip_them(
+    command, monkeypatch, node, hint_count
+):
+    monkeypatch.setattr(script, "LIMIT_MS", 2_000)
+    monkeypatch.setattr(suite, "MAX_SHRUNK", 0)
+    only = "--only", "compaction", "install-snapshot"
+    code, output = command("--node", f"{node.__module__}:{node.__name__}", *only)
+    assert code == 1
+    assert output.count("--only elections replication persistence random") == hint_count
 
 
 @pytest.mark.slow

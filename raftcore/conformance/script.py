@@ -139,15 +139,20 @@ class Script:
                 self._after_slice()
         return True
 
-    def _wait(self, name: str, why_not: Callable[[ClusterView], str]) -> None:
-        """Run until `why_not` returns "". At the time limit, raise the failure with this name."""
+    def _wait(self, name: str, why_not: Callable[[ClusterView], str], servers: Group = ()) -> None:
+        """Run until `why_not` returns "". At the time limit, raise the failure with this name.
+
+        `servers` are those that must act, if they are not the largest connected group.
+        """
         start_ms = self.cluster.now_ms
         self.run(LIMIT_MS, lambda view: not why_not(view) or self._never_commits(view))
         view = self.cluster.view
         if sentence := why_not(view):
             detail = uncommitted_on_majority(view) if name == NO_ANSWER else ""
             waited_ms = self.cluster.now_ms - start_ms
-            raise node_error(f"after {waited_ms:,.0f} ms, {sentence}{detail}", name)
+            error = node_error(f"after {waited_ms:,.0f} ms, {sentence}{detail}", name)
+            error.servers = tuple(servers)
+            raise error
 
     def _never_commits(self, view: ClusterView) -> bool:
         """Whether a leader has so many uncommitted entries that waiting longer is pointless."""
@@ -404,7 +409,11 @@ class Script:
         no_election_text = (
             f"{leader} has not asked for votes, although it has stepped down and is cut off"
         )
-        self._wait(NO_LEADER, lambda view: "" if asks_for_votes(view) else no_election_text)
+        self._wait(
+            NO_LEADER,
+            lambda view: "" if asks_for_votes(view) else no_election_text,
+            servers=[leader],
+        )
 
     def expect_message_to(self, crashed: ServerId) -> None:
         """Expect the others to keep trying to reach this server."""
@@ -661,6 +670,8 @@ def _leader_name(group: Group, view: ClusterView) -> ServerId:
 def _why_no_leader(group: Group, view: ClusterView) -> str:
     if not (name := _leader_name(group, view)):
         term = max(view.servers[other].current_term for other in group)
+        if len(group) == 1:
+            return f"{group[0]} is in term {term} and does not lead"
         return (
             f"there is no leader among {', '.join(group)}, although no message between them is "
             f"lost; their latest term is {term}"

@@ -85,6 +85,34 @@ class NeverCompacts(Unhurried, mistakes.WithoutSnapshots):
     pass
 
 
+class CountsOnlyAfterReply(PlainRaft):
+    def count_votes(self):
+        if len(self.votes) > 1:
+            super().count_votes()
+
+
+class CommitsOnlyAfterReply(PlainRaft):
+    def advance_commit_index(self):
+        if any(self.match_index.values()):
+            super().advance_commit_index()
+
+
+class NeverApplies(PlainRaft):
+    def apply(self, index, entry):
+        pass
+
+
+class StartsWithoutTimer(PlainRaft):
+    def on_start(self, saved):
+        super().on_start(saved)
+        self.stop_timer("election")
+
+
+class OpaqueAndIdle(OpaqueRaft):
+    def on_timer(self, name):
+        pass
+
+
 @pytest.fixture(autouse=True)
 def _short_waits(monkeypatch):
     monkeypatch.setattr(script, "LIMIT_MS", 3_000)
@@ -111,6 +139,22 @@ def failure(node, name):
         (NeverAnswersLeader, "agreement", "not answer … AppendEntries"),
         (UnhurriedAndNeverGoesBack, "lagging-follower", "nextIndex … success=False"),
         (mistakes.NeverSendsSnapshot, "install-snapshot", "send the snapshot"),
+        # the stuck server is cut off from the majority
+        (mistakes.DeposedLeaderWithoutTimer, "deposed-leader", "without an election timer"),
+        # the network repeats a request that the server sent before it got stuck
+        (mistakes.CandidateWithoutTimer, "lost-leader", "candidate … without an election timer"),
+        # the departure is recorded only before the heal
+        (mistakes.HeartbeatKeepsTimer, "lost-leader", "not reset … election timer"),
+        # leaders are elected, but none lasts
+        (mistakes.NoHeartbeats, "divergent-logs", "timer … heartbeats"),
+        (mistakes.NoHeartbeats, "restarts", "timer … heartbeats"),
+        (mistakes.HeartbeatKeepsTimer, "restarts", "not reset … election timer"),
+        # nobody replies to a sole server
+        (CountsOnlyAfterReply, "single-server", "candidate … own vote … majority"),
+        (CommitsOnlyAfterReply, "single-server", "commit … own log … majority"),
+        (StartsWithoutTimer, "single-server", "own vote … majority … election timer"),
+        (OpaqueAndIdle, "single-server", "own vote … majority … election timer"),
+        (NeverApplies, "single-server", "applied"),
     ],
 )
 def test_the_step_that_explains_a_failure_comes_first(node, name, facts):
@@ -135,6 +179,12 @@ def test_without_such_a_step_the_messages_are_described_and_nobody_is_blamed(nod
     cause = failure(node, name).found.cause
     assert (cause.sentence, cause.servers) == (Mentions(facts), ())
     assert "Likely" not in str(cause)
+
+
+def test_a_sole_server_is_not_expected_to_send_messages():
+    sentence = failure(CountsOnlyAfterReply, "single-server").sentence
+    assert "asked for votes" not in sentence
+    assert "message" not in sentence
 
 
 def test_heartbeats_are_not_blamed_if_a_leader_steps_down_by_itself():

@@ -3,6 +3,7 @@
 - last_message.py adds to a violation the message that led up to it.
 - causes.py finds the step to blame when a run is stuck, or sends too much.
 - exchanges.py summarises messages for both.
+- sole_server.py finds why a cluster of one is stuck.
 """
 
 from raftcore.nodes.diagnosis.causes import likely_cause

@@ -8,7 +8,8 @@ failure, concerns the servers that were stuck, and was never remedied. Without s
 report says only what was observed.
 
 A node is another Raft implementation that runs in the lab. It is "opaque" if its messages have a
-format of their own. The "group" is the largest set of servers that can reach each other.
+format of their own. The "group" is the servers from which progress was expected: usually the
+largest set that can reach each other.
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -36,6 +37,7 @@ from raftcore.nodes.diagnosis.exchanges import (
     repeated_exchange,
     who_stalls,
 )
+from raftcore.nodes.diagnosis.sole_server import unused_majority
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, latest_leader_among
 from raftcore.vocabulary import events as ev
@@ -61,6 +63,9 @@ RECENT_MS = 3_000.0
 HELD_LOCK_MS = 1_500.0
 """While a lock blocks its server, the departure is reported again within this time."""
 
+MIN_WINS = 3
+"""This many recent wins without a fault show that leaders do not last."""
+
 
 # ---- remedies
 
@@ -80,6 +85,7 @@ def _sends(*kinds: type, flag: str = "") -> Remedy:
     return lambda departure, event: (
         type(event) is ev.MessageSent
         and event.source == departure.server
+        and not event.copy_of  # a duplicate is the network's doing
         and isinstance(event.message, kinds)
         and (not flag or getattr(event.message, flag))
     )
@@ -94,6 +100,7 @@ def _changes_progress(departure: ev.Departed, event: ev.Event) -> bool:
 
 
 _requests_vote = _sends(RequestVote, PreVote)
+_replicates = _sends(AppendEntries, InstallSnapshot)
 _grants_vote = _sends(RequestVoteReply, flag="vote_granted")
 
 # The rules that each activity depends on, with the remedy for a departure from each.
@@ -133,10 +140,6 @@ COMMITTING: Mapping[Rule, Remedy] = {
     Rule.FOLLOWER_COMMIT: _emits(ev.Committed),
     Rule.APPLY: _emits(ev.Applied),
 }
-KEEPING_LEADER: Mapping[Rule, Remedy] = {
-    Rule.SEND_HEARTBEATS: FOLLOWING[Rule.SEND_HEARTBEATS],
-    Rule.RESET_ELECTION_TIMER: _emits(ev.TimerSet),
-}
 OPAQUE_REMEDIES: Mapping[Rule, Remedy] = {
     Rule.LEAD: lambda _, event: type(event) is ev.RoleChanged and event.role is LEADER,
     Rule.ACCEPT_ENTRIES: _emits(ev.Applied),
@@ -146,6 +149,7 @@ OPAQUE_REMEDIES: Mapping[Rule, Remedy] = {
 
 LASTING_RULES = (
     Rule.KEEP_ELECTION_TIMER,
+    Rule.RESET_ELECTION_TIMER,
     Rule.START_ELECTION,
     Rule.SEND_HEARTBEATS,
     Rule.RESET_MATCH_INDEX,
@@ -163,11 +167,11 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     if not view.has_nodes:
         return None
     events = trace[: trace.position_at(at_ms)]
-    group = _largest_group(view)
+    group = _group(view, failure)
     # Each branch sets `departure`, the step to blame, and `traffic`, a summary of the messages.
     can_read_messages = view.known >= Facts.FIGURE_2
     if kind == DEPOSED:
-        departure = _held_lock(view, group) or _why_deposed(trace, events)
+        departure = _held_lock(view, group) or _why_deposed(trace, events, group)
         if departure is None:
             return _first_to_leave(events)
         traffic = ""
@@ -179,7 +183,7 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
                 events, view, OPAQUE_REMEDIES, group
             )
     elif kind in STUCK:
-        departure = _why_stuck(events, view, group)
+        departure = _why_stuck(events, view, group) or _why_no_leader_lasts(trace, view, group)
         traffic = _recent_stall(trace, events, view, group)
     else:
         # messages that multiply end a run within a few round trips
@@ -195,6 +199,9 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
         return Cause(
             departure.at_ms, sentence, (departure.server,), str(departure.rule), is_likely=True
         )
+    is_sole_server = len(view.servers) == len(group) == 1
+    if kind in STUCK and is_sole_server and (cause := unused_majority(events, view)):
+        return cause
     progress = _last_progress(events, view, group, kind) if kind in STUCK else None
     if progress:
         return replace(progress, sentence=join_sentences(traffic, progress.sentence))
@@ -209,6 +216,8 @@ def _opaque_traffic(
     """Describe the most frequent opaque messages; "" if none is relevant to the failure."""
     if kind == TOO_MANY_BYTES:
         return opaque_entries(events, view.servers)
+    if len(group) == 1 and kind in STUCK:
+        return ""
     recent = events[trace.position_at(max(view.at_ms - RECENT_MS, 0)) :]
     if not latest_leader_among(view, group):  # each election has a new term, so no message repeats
         return f"lately {opaque_tally(recent, group)}"
@@ -292,8 +301,10 @@ def _rollback(events: Sequence[ev.Event], server: ServerId) -> str:
     return ""
 
 
-def _largest_group(view: ClusterView) -> list[ServerId]:
-    """The largest group that one server can reach, from which progress is expected."""
+def _group(view: ClusterView, failure: Violation) -> list[ServerId]:
+    """The servers that had to start an election, or else the largest group that one can reach."""
+    if failure.property == NO_LEADER and failure.servers:
+        return list(failure.servers)
     running = filter(is_running, view.servers.values())
     groups = (reachable_voters(view, server, view.configuration) for server in running)
     return max(groups, key=len, default=[])
@@ -327,17 +338,58 @@ def _why_stuck(
     return _first_departure(events, view, rules, {leader.id, *lagging})
 
 
-def _why_deposed(trace: Trace, events: Sequence[ev.Event]) -> ev.Departed | None:
+def _why_deposed(
+    trace: Trace, events: Sequence[ev.Event], group: list[ServerId]
+) -> ev.Departed | None:
     """Find a rule departure by the leader or the candidate before the last election."""
     for event in reversed(events):
         if type(event) is ev.RoleChanged and event.role is CANDIDATE:
-            end = trace.position_before(event.at_ms)
-            view = trace.view_after(end)
-            servers = [event.server, *(leader.id for leader in view.leaders)]
-            return _first_departure(events[:end], view, KEEPING_LEADER, servers, grace_ms=0)
+            return _why_timed_out(trace, event, group)
         if type(event) is ev.RoleChanged and event.role is LEADER:
             break
     return None
+
+
+def _why_no_leader_lasts(
+    trace: Trace, view: ClusterView, group: list[ServerId]
+) -> ev.Departed | None:
+    """If the group keeps electing leaders, find a departure that has ended a recent reign."""
+    events = trace[: trace.position_at(view.at_ms)]
+    since_ms = max(_last_fault_or_repair_ms(events), view.at_ms - RECENT_MS)
+    changes = [
+        event
+        for event in events[trace.position_at(since_ms) :]
+        if type(event) is ev.RoleChanged and event.server in group
+    ]
+    wins = [change for change in changes if change.role is LEADER]
+    if len(wins) < MIN_WINS:
+        return None
+    for change in changes:
+        if change.role is CANDIDATE and change.term > wins[0].term:
+            departure = _why_timed_out(trace, change, group)
+            if departure:
+                return departure
+    return None
+
+
+def _why_timed_out(
+    trace: Trace, election: ev.RoleChanged, group: list[ServerId]
+) -> ev.Departed | None:
+    """Find a departure by the group's leader or by the candidate that led to this election."""
+    end = trace.position_before(election.at_ms)
+    view = trace.view_after(end)
+    servers = [election.server, *(leader.id for leader in view.leaders if leader.id in group)]
+    since_ms = election.at_ms - view.config.election_timeout_ms[0]
+    remedies: Mapping[Rule, Remedy] = {
+        # only a recent request to this very server could have prevented the election
+        Rule.SEND_HEARTBEATS: lambda departure, event: (
+            _replicates(departure, event)
+            and event.target == election.server
+            and event.at_ms > since_ms
+        ),
+        Rule.RESET_ELECTION_TIMER: _emits(ev.TimerSet),
+    }
+    return _first_departure(trace[:end], view, remedies, servers, grace_ms=0)
 
 
 def _first_departure(
@@ -420,6 +472,8 @@ def _recent_stall(
     trace: Trace, events: Sequence[ev.Event], view: ClusterView, group: list[ServerId]
 ) -> str:
     """Say which server of the group has lately been silent or refused everything, or ""."""
+    if len(group) == 1:  # it has nobody to talk to
+        return ""
     since_ms = max(_last_fault_or_repair_ms(events), view.at_ms - RECENT_MS)
     if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
         return ""

@@ -9,7 +9,7 @@ from itertools import combinations, product
 from random import Random
 from typing import NamedTuple
 
-from helpers.seeds import seeds
+from helpers.samples import sample
 
 from raftcore import Cluster
 from raftcore.explain.commit import entry_wait
@@ -161,7 +161,8 @@ def lasting_waits(seed: int) -> Iterator[Trial]:
 
 
 def test_a_lasting_wait_has_a_true_cause_and_the_advised_repairs_end_it() -> None:
-    trials = [trial for seed in seeds(20, weekly=400) for trial in lasting_waits(seed)]
+    seeds = sample(range(5_000, 5_400), every=20)
+    trials = [trial for seed in seeds for trial in lasting_waits(seed)]
     assert trials
     assert not [trial for trial in trials if not any(trial.verdicts)]
     false_accusations = [trial for trial in trials if not all(trial.verdicts)]

@@ -10,6 +10,7 @@ identified by its index and term. A "holder" is a server whose log has the entry
 from enum import StrEnum
 
 from raftcore._support.reprs import short_repr
+from raftcore.explain.connectivity import has_enough_support
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
@@ -127,14 +128,11 @@ def fate_wordings(view: ClusterView, server: ServerId, index: Index) -> list[str
         case Fate.COMMITTED | Fate.SAFE:
             return [*_safe_texts(view, holder, index, fate), f"Entry {index} is {fate}."]
         case Fate.OPEN:
-            return [
-                *_open_texts(view, holder, index),
-                f"Entry {index} of {server} is not safe yet.",
-            ]
+            return _open_texts(view, holder, index)
         case Fate.WILL_BE_OVERWRITTEN:
             return [*_overwritten_texts(view, holder, index), f"{server} will lose entry {index}."]
         case Fate.LOST:
-            return [f"Entry {index} of {server} was committed, but the cluster has lost it."]
+            return [f"{server}'s entry {index} was committed, but the cluster has lost it."]
         case Fate.SKIPPED:
             return [_skipped_text(view, holder, index), f"Entry {index} was skipped as a repeat."]
 
@@ -168,10 +166,7 @@ def _holds(server: ServerView, index: Index, term: Term) -> bool:
 
 
 def _electable_servers(view: ClusterView) -> list[ServerView]:
-    """The servers whose logs a quorum would find up to date, once all faults are repaired.
-
-    Running servers come first.
-    """
+    """The servers whose logs a quorum would find up to date, once all faults are repaired."""
     servers = view.servers.values()
     log_ends = {server.id: server.log.end for server in servers}
     electable_servers = []
@@ -179,7 +174,7 @@ def _electable_servers(view: ClusterView) -> list[ServerView]:
         votes = possible_voters(server.id, log_ends)
         if server.id in server.configuration.all_voters and is_quorum(server.configuration, votes):
             electable_servers.append(server)
-    return sorted(electable_servers, key=lambda server: server.paused or not server.alive)
+    return electable_servers
 
 
 def _electable_holders(view: ClusterView, index: Index, term: Term) -> list[ServerView]:
@@ -192,6 +187,24 @@ def _electable_non_holders(view: ClusterView, index: Index, term: Term) -> list[
     return [server for server in _electable_servers(view) if not _holds(server, index, term)]
 
 
+def _strongest_rival(view: ClusterView, index: Index, term: Term) -> ServerView | None:
+    """The electable server without this entry that is closest to overwriting it."""
+
+    def strength(server: ServerView) -> tuple[bool, bool, bool]:
+        return _is_new_leader(view, server, term), _can_win_now(view, server), server.alive
+
+    return max(_electable_non_holders(view, index, term), key=strength, default=None)
+
+
+def _is_new_leader(view: ClusterView, server: ServerView, term: Term) -> bool:
+    """Whether the server is the latest leader, and was elected after this term."""
+    return server is view.latest_leader and server.current_term > term
+
+
+def _can_win_now(view: ClusterView, server: ServerView) -> bool:
+    return server not in view.leaders and has_enough_support(view, server)
+
+
 def may_have_lost(server: ServerView, index: Index) -> bool:
     """Whether the server has crashed before it synced this entry."""
     return not server.alive and index > server.synced_index
@@ -202,12 +215,16 @@ def may_have_lost(server: ServerView, index: Index) -> bool:
 
 def open_note(view: ClusterView, index: Index, term: Term) -> str:
     """Why an open entry is not safe, in a few words."""
-    if rivals := _electable_non_holders(view, index, term):
-        return f"can be lost if {rivals[0].id} wins"
+    if rival := _strongest_rival(view, index, term):
+        if _is_new_leader(view, rival, term):
+            return f"not safe, leader {rival.id} lacks it"
+        if _can_win_now(view, rival):
+            return f"can be lost if {rival.id} wins"
+        return f"not safe, {rival.id} lacks it"
     for server in view.servers.values():
         if _holds(server, index, term) and index > server.synced_index:
-            return f"open, not synced on {server.id}"
-    return "open, no quorum saved it in its term"
+            return f"not yet synced on {server.id}"
+    return "no quorum saved it in its term"
 
 
 def _safe_texts(view: ClusterView, holder: ServerView, index: Index, fate: Fate) -> list[str]:
@@ -217,39 +234,53 @@ def _safe_texts(view: ClusterView, holder: ServerView, index: Index, fate: Fate)
         else:
             unaware_clause = f", though {holder.id} doesn't know it yet"
         return [f"Entry {index} is committed{unaware_clause}."]
-    opening = f"Entry {index} is {fate}, though no running server knows that yet"
-    reason = "only a server that has it can win"
-    return [f"{opening}: {reason} (§5.4.1).", f"{opening}.", f"Entry {index} is {fate}: {reason}."]
+    opening = f"Entry {index} is {fate}"
+    if fate is Fate.COMMITTED:
+        caveat = "though commitIndex was lost in a crash"
+    else:
+        caveat = "though no server knows that yet"
+    return [
+        f"{opening}, {caveat}. Only a server with this entry can win (§5.4.1).",
+        f"{opening}, {caveat}.",
+        f"{opening}: only a server that has it can win.",
+    ]
 
 
 def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
     term = holder.log.term_at(index)
-    opening = f"Entry {index} of {holder.id} is open"
+    opening = f"{holder.id}'s entry {index} is not safe yet"
+    rival = _strongest_rival(view, index, term)
     if may_have_lost(holder, index):
         # the view does not say whether the power failed or only the process ended
-        return [
-            f"{opening}: it was not synced, so it is not safe from a power failure.",
-            f"{holder.id} is down, and has not synced entry {index}.",
+        reasons = ["it was not synced, so a power failure may have erased it", "it was not synced"]
+    elif rival is None:
+        reasons = [f"no quorum has saved it during term {term}"]
+    elif _is_new_leader(view, rival, term):
+        reasons = [f"{rival.id}, the new leader, lacks it"]
+    else:
+        condition = _winning_condition(view, rival)
+        reasons = [
+            f"{rival.id} lacks it, and would overwrite it {condition}",
+            f"{rival.id} could overwrite it {condition}",
+            f"{rival.id} lacks it",
         ]
-    holders = _electable_holders(view, index, term)
-    keepers = [server for server in holders if not may_have_lost(server, index)]
-    keepers.sort(key=lambda server: server not in view.leaders)  # leaders come first
-    rivals = _electable_non_holders(view, index, term)
-    if keepers and rivals:
-        keeper = keepers[0].id
-        rival = rivals[0].id
-        return [
-            f"{opening}: as leader, {keeper} would keep it, and {rival} would overwrite it.",
-            f"As leader, {keeper} would keep entry {index}; {rival} would overwrite it.",
-        ]
-    if keepers:
-        return [f"{opening}: as leader, {keepers[0].id} would keep it, but it is not safe yet."]
-    return [f"{opening}: it is not safe yet."]
+    return [*(f"{opening}: {reason}." for reason in reasons), f"{opening}."]
+
+
+def _winning_condition(view: ClusterView, server: ServerView) -> str:
+    """What must happen before an electable server leads a new term."""
+    if not server.alive:
+        return "if restarted and elected"
+    if server.paused:
+        return "if resumed and elected"
+    if not has_enough_support(view, server):
+        return "if elected once the faults end"
+    return "if elected again" if server in view.leaders else "if elected"
 
 
 def _overwritten_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
     if may_have_lost(holder, index):
-        opening = f"Entry {index} of {holder.id} will never be committed"
+        opening = f"{holder.id}'s entry {index} will never be committed"
         return [f"{opening}. It was not synced, so the crash may have lost it.", f"{opening}."]
     entry = holder.log[index]
     names = [
@@ -257,23 +288,23 @@ def _overwritten_texts(view: ClusterView, holder: ServerView, index: Index) -> l
         for server in view.servers.values()
         if _holds(server, index, entry.term) and not may_have_lost(server, index)
     ]
-    if len(names) <= MAX_NAMED_SERVERS:
-        holders = join_with_and(names)
-        text = f"Entry {index} of {holders} will be overwritten."
+    holders = join_with_and(names) if len(names) <= MAX_NAMED_SERVERS else f"{len(names)} servers"
+    if len(names) == 1:
+        text = f"{holders}'s entry {index} will be overwritten."
     else:
-        holders = f"{len(names)} servers"
         text = f"Entry {index} will be overwritten on {holders}."
     client = entry.client_id
     if committed_index := committed_as(view, holder.id, index):
         if _is_safe(view, committed_index, entry.term):  # the other copy came first
             return [
-                f"{text} It repeats {client}'s command, which is committed as {committed_index}.",
+                f"{text} It repeats {client}'s command, committed at index {committed_index}.",
                 text,
             ]
+        place = "in its place" if committed_index == index else f"at index {committed_index}"
         return [
-            f"{text} {client} sent it again, and it is committed as {committed_index}.",
-            f"{text} It was resent as {committed_index}.",
-            f"{holders} will lose entry {index}; it was resent as {committed_index}.",
+            f"{text} {client}'s retry was committed {place}.",
+            f"{holders} will lose entry {index}; {client}'s retry was committed.",
+            f"{holders} will lose entry {index}, but a retry worked.",
             text,
         ]
     pending_operation = view.pending.get(client)

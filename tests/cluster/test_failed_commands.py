@@ -127,12 +127,12 @@ def test_a_reply_is_an_answer_an_unknown_outcome_or_a_redirect(
         (
             Cas("x", "1", "2"),
             "5",
-            "C1 CAS x 1 2 → failed, the key holds something else: 5, index 4, 9 ms",
+            "C1 CAS x 1 2 → failed, the key holds something else: 5, index 4, took 9 ms",
         ),
         (
             Append("x", "1"),
             None,
-            "C1 APPEND x 1 → failed, the value would be too large, index 4, 9 ms",
+            "C1 APPEND x 1 → failed, the value would be too large, index 4, took 9 ms",
         ),
     ],
 )

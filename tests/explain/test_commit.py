@@ -27,7 +27,7 @@ def test_an_entry_in_a_minority_is_not_committed() -> None:
         "S1 commits entry 2 … 3 of 5 … stored … S1 and S2 … S3, S4 and S5 … cut … S1 … "
         f"{cut_ms:,.0f} ms … no majority … answered … S1 … {heard_ms:,.0f} ms … §5.3"
     )
-    assert why_not_committed(cluster.view, 2, "S2") == sentence.replace("of S1", "of S2", 1)
+    assert why_not_committed(cluster.view, 2, "S2") == sentence.replace("S1", "S2", 1)
 
 
 def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:
@@ -151,7 +151,7 @@ def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> No
         )
     run_until_view(cluster, lambda view: view.servers[later].commit_index >= 2)
     assert why_not_committed(cluster.view, 2, "S2") == Mentions(
-        "Never … conflicts … Entry 2 of S1 and S2 … overwritten … C1 … waiting … §5.3"
+        "Never … conflicts … Entry 2 … overwritten … S1 and S2 … C1 … waiting … §5.3"
     )
 
 
@@ -223,7 +223,7 @@ def test_without_a_leader_nothing_is_committed() -> None:
     cluster.crash("S1")
     cluster.crash("S2")
     assert why_not_committed(cluster.view, 2) == Mentions(
-        "Entry 2 … leader … commit … leader … votes … 2 of 3 … S1 and S2 … crashed … §5.2"
+        "entry 2 … leader … commit … leader … votes … 2 of 3 … S1 and S2 … crashed … §5.2"
     )
 
 
@@ -232,7 +232,7 @@ def test_a_crash_loses_the_commit_index() -> None:
     cluster.client("C1").set("x", 1)
     for name in cluster.server_ids:
         cluster.crash(name)
-    unknown = "Entry 2 is committed … no running server knows … §5.4.1 … volatile … next leader … "
+    unknown = "Entry 2 is committed … commitIndex … lost … §5.4.1 … volatile … next leader … "
     assert why_not_committed(cluster.view, 2) == Mentions(unknown + why_no_leader(cluster.view))
     cluster.restart("S1")
     assert why_not_committed(cluster.view, 2) == Mentions(
@@ -255,7 +255,7 @@ def test_a_restarting_sole_server_does_not_know_its_commit_index() -> None:
     restarted = next(at for at, event in enumerate(cluster.trace) if isinstance(event, Restarted))
     view = cluster.trace.view_after(restarted + 1)
     assert not view.configuration.members, "its configuration follows in the next event"
-    assert why_not_committed(view, 2) == Mentions("Entry 2 is committed … no … knows")
+    assert why_not_committed(view, 2) == Mentions("Entry 2 is committed … commitIndex … lost")
 
 
 def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed() -> None:

@@ -31,7 +31,7 @@ from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
 def test_figure_8_c_is_open_although_a_majority_has_the_entry() -> None:
     view = play_figure_8_to_c().view
     assert [entry_fate(view, name, 2) for name in ("S1", "S2", "S3", "S5")] == [Fate.OPEN] * 4
-    expected = "Entry 2 of S3 … open … S1 would keep it … S5 would overwrite it"
+    expected = "S3's entry 2 … not safe … S5 … overwrite"
     assert fate_text(view, "S3", 2) == Mentions(expected)
     assert why_not_committed(view, 2, "S3") == Mentions(f"{expected} … §5.4.2")
 
@@ -123,7 +123,7 @@ def test_an_overwritten_entry_says_where_its_command_is_committed() -> None:
     assert entry_fate(cluster.view, "S2", 4) is Fate.WILL_BE_OVERWRITTEN
     assert committed_as(cluster.view, "S2", 4) == index
     assert fate_text(cluster.view, "S2", 4) == Mentions(
-        f"Entry 4 of S1 and S2 … overwritten … C1 … again … committed as {index}"
+        f"Entry 4 … overwritten … S1 and S2 … C1 … retry … committed … {index}"
     )
 
 
@@ -165,7 +165,9 @@ def leader_crashed_after_commit() -> Cluster:
 def test_why_says_that_a_committed_entry_survives_its_leader() -> None:
     view = leader_crashed_after_commit().view
     assert entry_fate(view, "S2", 2) is Fate.COMMITTED
-    assert why_not_committed(view, 2, "S2") == Mentions("Entry 2 is committed … can win … §5.4.1")
+    assert why_not_committed(view, 2, "S2") == Mentions(
+        "Entry 2 is committed … crash … can win … §5.4.1"
+    )
 
 
 def test_why_gives_the_reason_for_each_server() -> None:

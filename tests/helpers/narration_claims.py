@@ -123,14 +123,14 @@ def has_committed(scene: Scene, name: str, last: str, applies: str | None) -> bo
     return (server.last_applied if applies else server.commit_index) >= int(last)
 
 
-def commits(scene: Scene, name: str, last: str, count: str, applies: str | None) -> bool:
+def commits(scene: Scene, count: str, last: str, name: str, applies: str | None) -> bool:
     holders = scene.holders(name, int(last))
     return has_committed(scene, name, last, applies) and counts(
         count, scene.before.servers[name], holders, at_least=True
     )
 
 
-def waits_for_own_term(scene: Scene, name: str, count: str, index: str) -> bool:
+def waits_for_own_term(scene: Scene, count: str, index: str, name: str) -> bool:
     leader = scene.after.servers[name]
     is_waiting = (
         leader.commit_index < int(index) and _term(leader, int(index)) < leader.current_term
@@ -149,6 +149,8 @@ def refuses_for_log(scene: Scene, voter: str, candidate: str, asked: str, own: s
 
 
 S, N, COUNT = r"(S\d+)", r"(\d+)", r"(\d+ of \d+(?: and \d+ of \d+)?)"
+REFUSES_VOTE = rf"{S} refuses to (?:pre-)?vote for {S}"
+CONFIRMED = rf"\w+ majorit\w+ \({COUNT}\) \w+ confirmed (?:entry |entries \d+–){N}"
 
 CLAIMS: dict[str, Callable[..., object]] = {
     (
@@ -165,7 +167,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
     rf"{S} votes for {S} in term {N}\.": lambda s, name, whom, term: (
         s.after.servers[name].voted_for == whom and s.after.servers[name].current_term == int(term)
     ),
-    rf"{S} learns from (\S+) of the later term {N} and steps down\.": lambda s, name, _, term: (
+    rf"{S} learns from (\S+) that term {N} has begun, and steps down\.": lambda s, name, _, term: (
         s.before.servers[name].role is Role.LEADER
         and s.after.servers[name].role is not Role.LEADER
         and s.after.servers[name].current_term == int(term) > s.before.servers[name].current_term
@@ -177,13 +179,8 @@ CLAIMS: dict[str, Callable[..., object]] = {
     rf"{S} is no longer a voter and steps down\.": lambda s, name: (
         name not in s.after.servers[name].configuration.all_voters
     ),
-    (
-        rf"{S} commits (?:entry |entries \d+–){N}: it knows that {COUNT} have [^.]*\.( "
-        r"It applies .*)?"
-    ): commits,
-    rf"{S} knows that {COUNT} have entry {N}, but can't commit it: it is from an older term\.": (
-        waits_for_own_term
-    ),
+    rf"{CONFIRMED}(?:, from \S+ own term)?, so {S} commits .*?(applies .*)?\.": commits,
+    rf"{CONFIRMED}, but {S} can't commit it: it is from an older term\.": (waits_for_own_term),
     rf"{S}, the only voter, commits (?:entry |entries \d+–){N}.*\.": lambda s, name, last: (
         s.after.servers[name].commit_index == int(last)
     ),
@@ -192,40 +189,40 @@ CLAIMS: dict[str, Callable[..., object]] = {
         r"committed(, and applies \w+)?\."
     ): has_committed,
     (
-        rf"{S} refuses {S} (?:its vote|a pre-vote): \2's last entry is of term {N}, "
-        rf"and \1's of term {N}\."
+        rf"{REFUSES_VOTE}: \2's last entry is from term {N}, "
+        rf"and \1's from term {N}\."
     ): refuses_for_log,
     (
-        rf"{S} refuses {S} (?:its vote|a pre-vote): \2's log ends at entry {N}, "
+        rf"{REFUSES_VOTE}: \2's log ends at entry {N}, "
         rf"and \1's at entry {N}\."
     ): refuses_for_log,
-    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 has voted for (S\d+|itself) in term {N}\.": (
+    rf"{REFUSES_VOTE}: it has already voted for (S\d+|itself) in term {N}\.": (
         lambda s, name, _, whom, term: (
             s.after.servers[name].voted_for == (name if whom == "itself" else whom)
             and s.after.servers[name].current_term == int(term)
         )
     ),
-    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 is already in term {N}\.": (
+    rf"{REFUSES_VOTE}: \1 is already in term {N}\.": (
         lambda s, name, _, term: s.after.servers[name].current_term == int(term)
     ),
-    rf"{S} refuses {S} (?:its vote|a pre-vote): \1 itself leads\.": lambda s, name, _: (
+    rf"{REFUSES_VOTE}: \1 is the leader\.": lambda s, name, _: (
         s.after.servers[name].role is Role.LEADER
     ),
     (
-        rf"{S} refuses {S} (?:its vote|a pre-vote): \1 heard from {S} less than an "
+        rf"{REFUSES_VOTE}: \1 heard from {S} less than an "
         r"election timeout ago\."
     ): lambda s, name, _, leader: s.after.servers[name].leader == leader,
-    rf"{S} refuses {S}'s AppendEntries: it continues after entry {N}, which \1 lacks\.": (
+    rf"{S} refuses {S}'s AppendEntries: \1 lacks the preceding entry, at index {N}\.": (
         lambda s, name, _, index: s.before.servers[name].log.last_index < int(index)
     ),
     (
-        rf"{S} refuses {S}'s AppendEntries: it continues after entry {N}, "
-        r"which has a different term in \1's log\."
+        rf"{S} refuses {S}'s AppendEntries: the preceding entry, at index {N}, "
+        r"has a different term on \1\."
     ): lambda s, name, _, index: _term(s.before.servers[name], int(index)) > 0,
     rf"{S} refuses {S}'s AppendEntries: \2 sent it in term {N}, and \1 is in term {N}\.": (
         lambda s, name, _, old, term: int(old) < int(term) == s.after.servers[name].current_term
     ),
-    rf"{S} deletes (?:entry |entries \d+–){N}(?:: the log of {S}, its leader, differs there)?\.": (
+    rf"{S} deletes (?:entry |entries \d+–){N}(?:: its log conflicts with leader {S}'s)?\.": (
         lambda s, name, last, leader: (
             s.before.servers[name].log.last_index == int(last)
             and leader in (None, s.after.servers[name].leader)
@@ -293,7 +290,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
         )
     ),
     (
-        rf"For {S} the (?:voters are|only voter is) now "
+        rf"For {S}, the (?:voters are|only voter is) now "
         r"(.*?)(?:; .* (?:is a learner|are learners))?\."
     ): (
         lambda s, name, voters: (
@@ -310,7 +307,7 @@ Sentences that no pattern matches say only what a single event says.
 def claims_of(text: str) -> list[tuple[str, tuple[str, ...]]]:
     """The forms that the sentence has, and the words in them."""
     sentence = re.sub(
-        r" (?:§[\d.]+|Thesis [\d.]+|Figure 2)(?:\. (?:Just before|At the same time): .*)?$",
+        r"(?: (?:Just before|At the same time): .*)? (?:§[\d.]+|Thesis [\d.]+|Figure 2)$",
         "",
         text,
     )

@@ -406,7 +406,9 @@ GENERAL_STATEMENTS = (
 """Whole sentences that cite or state a rule, and so say nothing about the run."""
 
 FATES = (
-    r"Entry <N> (?:of <S> )?(?:is safe|is open|is committed, though|will be overwritten).*",
+    r"Entry <N> (?:is safe|is committed, though|will be overwritten).*",
+    r"<S>'s entry <N> (?:is not safe yet|will be overwritten).*",
+    r"Only a server with this entry can win.*",
     r"Never: it conflicts with an entry that every later leader will have\.",
 )
 """Promises about the future, which the tests of `entry_fate` check."""

@@ -101,7 +101,7 @@ def test_the_steps_show_how_the_candidates_refuse_each_other():
     student = Student(experiment(LAB, 2))
     sentences = student.step_until(lambda: student.leaders)
     for voter, candidate in permutations(("S2", "S4", "S5"), 2):
-        assert Mentions(f"{voter} refuses {candidate} … itself") in sentences
+        assert Mentions(f"{voter} refuses … {candidate} … itself") in sentences
     assert student.leaders == {"S4": 1}
 
 

@@ -90,7 +90,7 @@ def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
 def test_a_leader_without_the_uncommitted_entry_replaces_it():
     student = Student(experiment(LAB, 5))
     sentences = student.step_until(lambda: student.logs["S1"] != "1 1")
-    assert Mentions("S1 refuses S5") in sentences
+    assert Mentions("S1 refuses … vote for S5") in sentences
     assert (student.leaders, student.logs["S1"]) == ({"S5": 2}, "1 2")
     assert student.values("x") == [None] * 5
 

@@ -124,7 +124,7 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
     assert [log[:3] for log in logs(cluster).values()] == ["1 2", "1 2", "1 2", "1", "1 3"]
     assert (cluster.leader, cluster.view.servers["S1"].commit_index) == ("S1", 0)
     committing = cluster.fork()
-    assert sentence_below_the_logs(cluster) == Mentions("Entry 2 … open … keep … overwrite")
+    assert sentence_below_the_logs(cluster) == Mentions("entry 2 … not safe … overwrite")
 
     cluster.crash("S1")
     elect(cluster, "S5", "S3")
@@ -135,7 +135,7 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
     for _ in range(2):
         deliver(cluster, "S5", "S3")
     assert logs(cluster)["S3"] == "1 3"
-    assert sentence_below_the_logs(cluster) == Mentions("Entry 2 of S1 … open")
+    assert sentence_below_the_logs(cluster) == Mentions("S1's entry 2 … not safe")
     assert committed_after_s2_has_timed_out(cluster.fork()) == "2"
 
     for follower in ("S3", "S4", "S4", "S4"):
@@ -146,7 +146,7 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
     for _ in range(2):
         deliver(cluster, "S5", "S2")
     assert logs(cluster)["S2"] == "1 3"
-    assert sentence_below_the_logs(cluster) == Mentions("Entry 2 of S1 … will be overwritten")
+    assert sentence_below_the_logs(cluster) == Mentions("from 2 … will be overwritten … S1")
     assert cluster.violations == ()
 
     deliver(committing, "S1", "S3")  # exercise 1

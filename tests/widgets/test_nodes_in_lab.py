@@ -178,8 +178,9 @@ def all_texts(cluster: Cluster) -> str:
 @pytest.mark.parametrize("node", [PlainRaft, Silent, Resigns])
 def test_a_node_is_not_explained_by_the_built_in_raft(node):
     invented = (
-        r".*(it knows that \d|confirmation|No majority has answered|no-op|lease|heartbeat round"
-        r"|answer reads|nothing new|refused: unknown|: unknown|\binf\b|is about to append).*"
+        r".*(it knows that \d|confirmed entr|confirmation|No majority has answered|no-op|lease"
+        r"|heartbeat round|answer reads|nothing new|refused: unknown|: unknown"
+        r"|\binf\b|is about to append).*"
     )
     assert re.findall(invented, all_texts(eventful(node))) == []
 

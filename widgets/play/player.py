@@ -566,8 +566,8 @@ class Player:
         if builder.undone and branch.parent:
             self.dismiss()  # the notice is about the run that is no longer shown
             self.confirmation = (
-                f"Taken back: {builder.undone.text}. “{branch.parent.name}” still has it: "
-                "select it to return."
+                f"Taken back: {builder.undone.text}. "
+                f"To restore it, select the run named “{branch.parent.name}”."
             )
         self.notice = builder.warning() or self.notice
 

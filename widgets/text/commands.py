@@ -201,11 +201,17 @@ def entry_text(entry: Entry) -> str:
 
 
 def outcome_text(event: events.Completed) -> str:
-    """A command and its outcome: "C1 SET x 1 → ok, index 5, 31 ms"."""
+    """A command and its outcome: "C1 SET x 1 → ok, index 5, took 31 ms"."""
     prefix = f"{event.client} {command_text(event.command)} →"
     if event.ok is None:
         return f"{prefix} {unanswered_text(event)}: gave up after {event.latency_ms:,.0f} ms"
-    return f"{prefix} {answer_text(event)}, index {event.index}, {event.latency_ms:,.0f} ms"
+    return f"{prefix} {answer_text(event)}, {', '.join(answer_notes(event))}"
+
+
+def answer_notes(event: events.Completed) -> tuple[str, str]:
+    """An answer's index and latency. Without "took", "7, 371 ms" reads as one number."""
+    prefix = "as of index" if isinstance(event.command, Get) else "index"
+    return f"{prefix} {event.index}", f"took {event.latency_ms:,.0f} ms"
 
 
 def unanswered_text(event: events.Completed) -> str:
@@ -214,15 +220,14 @@ def unanswered_text(event: events.Completed) -> str:
 
 
 def answer_text(event: events.Completed, server: ServerId | None = None) -> str:
-    """What a client was told, and by which server if one is given: "ok from S5: Rome"."""
+    """What a client was told, and by which server if one is given: "Rome (from S5)"."""
     value = "" if event.value is None else value_text(event.value, 40)
+    if event.ok and isinstance(event.command, Get):
+        result = "the key is absent" if event.value is None else value
+        return f"{result} (from {server})" if server else result
     if event.ok:
         success_text = f"ok from {server}" if server else "ok"
-        if event.value is not None:
-            return f"{success_text}: {value}" if server else f"{success_text} {value}"
-        return (
-            f"{success_text}, the key is absent" if isinstance(event.command, Get) else success_text
-        )
+        return success_text if event.value is None else f"{success_text}: {value}"
     failure_text = f"failed on {server}" if server else "failed"
     if isinstance(event.command, Call):
         return failure_text + call_failure_suffix(event.value)

@@ -108,13 +108,13 @@ def invariant_checked(event: events.InvariantChecked) -> str:
 
 
 def synced(event: events.Synced) -> str:
-    parts = []
-    if event.last_index:
-        parts.append(f"its log up to entry {event.last_index}")
+    """All that is on the disk, since the event does not say which part is new."""
+    content = f"term {event.current_term}"
     if event.voted_for:
-        parts.append(f"its vote for {event.voted_for} in term {event.current_term}")
-    content = " and ".join(parts) or f"term {event.current_term}"
-    return f"{event.server} stored {content} on disk"
+        content = f"its vote for {event.voted_for} in {content}"
+    if event.last_index:
+        content += f" and its log up to entry {event.last_index}"
+    return f"{event.server}'s disk now has {content}"
 
 
 def message_dropped(event: events.MessageDropped) -> str:
@@ -158,8 +158,13 @@ def membership_change_ended(event: events.MembershipChangeEnded) -> str:
 
 
 def vote_denied(event: events.VoteDenied) -> str:
-    vote = f"pre-vote for term {event.term}" if event.pre_vote else "vote"
-    return f"{event.server} refuses {event.candidate} its {vote}: {reason_text(event.reason)}"
+    term_text = f" in term {event.term}" if event.pre_vote else ""
+    return f"{vote_refusal_text(event)}{term_text}: {reason_text(event.reason)}"
+
+
+def vote_refusal_text(event: events.VoteDenied) -> str:
+    verb = "pre-vote" if event.pre_vote else "vote"
+    return f"{event.server} refuses to {verb} for {event.candidate}"
 
 
 def vote_counted(event: events.VoteCounted) -> str:

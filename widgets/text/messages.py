@@ -144,7 +144,7 @@ def message_summary(message: Message) -> str:
             )
         case InstallSnapshotReply():
             progress = (
-                "has it all" if message.installed else f"{counted(message.offset, 'byte')} held"
+                "has it all" if message.installed else f"has {counted(message.offset, 'byte')}"
             )
             return f"InstallSnapshot reply: up to entry {message.last_included_index}, {progress}"
         case TimeoutNow():

@@ -29,13 +29,14 @@ SWITCHES = {
 }
 COMMITS = (
     r"counts replicas only|once it knows that|about to commit|an older term|of its own term\. §"
+    r"|confirmed entr"
 )
 PRE_VOTES = r"about to become a candidate|asking for pre-votes .* not answered yet"
 RULES = {
     "advance_commit_index": COMMITS,
     "is_quorum": rf"{COMMITS}|Only a majority|needs (votes|\d)|No leader is possible|can't commit",
     "answer_append_entries": (
-        r"conflicting entry|(which|follow,) has a different term|differs there|will delete"
+        r"conflicting entry|(which|follow,|\d,) has a different term|log conflicts|will delete"
     ),
     "answer_request_vote": r"candidate in .* has a more up-to-date log|could elect two|can win:",
     "answer_read": r"confirm\w* that it|lease has not ended|can't answer reads",
@@ -169,4 +170,4 @@ def test_no_sentence_runs_on() -> None:
     cluster.crash("S3")
     cluster.run_for(500)
     for text in sentences(cluster):
-        assert not re.search(r"sends open|\d \((?:At the same time|Just before)", text)
+        assert not re.search(r"sends open|(§|Figure )[\d.]+ \(?(At the same|Just before)", text)

@@ -1,5 +1,7 @@
 """What the views say about rare moments agrees with what the servers and clients did."""
 
+import re
+
 import pytest
 
 from raftcore import RECIPES, Cluster, Config, Rules
@@ -112,6 +114,16 @@ def test_only_a_command_that_was_sent_has_an_unknown_outcome(cluster: Cluster, h
     completion = cluster.view.completed[-1]
     for text in (request_state(cluster.view, completion)["outcome"], outcome_text(completion)):
         assert ("unknown" in text) == has_session
+
+
+def test_a_read_shows_its_value_first_and_keeps_its_numbers_apart(cluster: Cluster):
+    cluster.client().set("city", "Rome")
+    cluster.client().get("city")
+    read = cluster.view.completed[-1]
+    state = request_state(cluster.view, read)
+    assert state["outcome"].startswith("Rome")
+    for text in (state["details"], outcome_text(read)):
+        assert not re.search(r"\d, \d", text)
 
 
 def test_the_stores_say_why_a_removed_server_differs(cluster: Cluster):

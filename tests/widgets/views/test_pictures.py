@@ -379,7 +379,7 @@ def test_a_long_value_leaves_room_for_other_keys_and_commands():
 
     assert len(StoreLayout(followed(cluster.view), Space(410, 11, 7)).keys) == 5
     assert len(LogLayout(cluster.view, Space(410, 11, 4)).listed_lines) > 1
-    assert "applied 1 entry" in remark(followed(cluster.view))  # not the log's lag
+    assert "1 committed entry" in remark(followed(cluster.view))  # not the log's lag
 
 
 def test_a_key_that_does_not_fit_does_not_keep_out_smaller_ones():

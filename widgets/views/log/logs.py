@@ -222,7 +222,7 @@ def _overwritten_wordings(
         sentence = f"The red entries of {names} {loss}."
     else:
         (first,) = distinct_indexes
-        sentence = f"Entry {first} of {names} {loss}, and all after it."
+        sentence = f"Entries from {first} onward {loss} on {names}."
     return [sentence, f"The red entries {loss}."]
 
 

@@ -156,10 +156,10 @@ def remark(keys: StoreKeys) -> str:
     stale_servers = keys.servers_in("stale")
     if stale_servers:
         lags = {keys.standings[name].behind for name in stale_servers}
-        entries = counted(max(lags), "entry", "entries")
+        entries = counted(max(lags), "committed entry", "committed entries")
         lag = entries if len(lags) == 1 else f"up to {entries}"
         verb = "has" if len(stale_servers) == 1 else "have"
-        sentences.append(f"{join_with_and(stale_servers)} {verb} not applied {lag}.")
+        sentences.append(f"{join_with_and(stale_servers)} {verb} yet to apply {lag}.")
     if keys.outsiders:
         status = "is not a member" if len(keys.outsiders) == 1 else "are not members"
         sentences.append(f"{join_with_and(keys.outsiders)} {status}.")

@@ -313,7 +313,7 @@ def test_a_history_that_is_not_linearizable_is_a_violation():
     assert picture["history"]["state"] == "broken"
     shown = next(it for it in picture["broken"] if it["property"] == "Linearizable")
     assert "contradicts earlier answers" in shown["sentence"]
-    assert shown["events"][-1]["text"].startswith("C2 GET x → ok aa")
+    assert shown["events"][-1]["text"].startswith("C2 GET x → aa")
 
 
 def test_a_contradicting_answer_is_explained_at_its_call_too():

@@ -225,7 +225,7 @@ def test_the_sentence_does_not_single_out_one_of_several_overwritten_entries():
     cluster.run_for(200)
     picture = drawn(cluster.view)
     assert picture["fate"] == "will be overwritten"
-    assert picture["fate_wordings"][0] == Mentions("2 … S1 … all after")
+    assert picture["fate_wordings"][0] == Mentions("from 2 … S1")
 
 
 FIGURE_8 = {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1 3"}

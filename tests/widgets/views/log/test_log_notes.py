@@ -84,6 +84,26 @@ def test_the_note_on_an_open_entry_of_a_majority_names_who_could_overwrite_it():
     assert "S5" in of_majority.note
 
 
+@pytest.mark.parametrize("fault", ["crash", "pause", "isolate"])
+def test_only_a_server_that_can_win_now_is_named_as_a_winner(fault):
+    cluster = by_hand({"S1": "1 2", "S2": "1", "S3": "1", "S4": "1", "S5": "1"})
+    getattr(cluster, fault)("S2")
+    assert "S3 wins" in log_lines(cluster.view, [2])[0].note
+    assert "S3" in fate_text(cluster.view, "S1", 2)
+    getattr(cluster, fault)("S3")
+    assert "wins" not in log_lines(cluster.view, [2])[0].note
+
+
+def test_a_rival_that_has_already_won_is_called_the_leader():
+    cluster = by_hand({"S1": "1 2", "S2": "1", "S3": "1"})
+    cluster.time_out("S3")
+    cluster.run_until(lambda: cluster.view.leaders)
+    note = log_lines(cluster.view, [2])[-1].note
+    for text in (note, fate_text(cluster.view, "S1", 2)):
+        assert "S3" in text
+        assert "leader" in text
+
+
 def test_every_cell_has_its_term():
     view = by_hand({"S1": "71 " * 5 + "72 " * 12}).view
     view.servers["S1"] = replace(view.servers["S1"], commit_index=17)

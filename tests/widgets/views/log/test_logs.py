@@ -45,7 +45,7 @@ def test_a_write_that_succeeded_is_told_apart_from_its_overwritten_entry():
     write = cluster.submit("SET city Berlin", through="S2")
     cluster.run_for(1_500)
     _, text = sentence_of(cluster.view)
-    assert text == Mentions(f"overwritten … C1 … committed as {write.index}")
+    assert text == Mentions(f"overwritten … C1 … committed … {write.index}")
 
 
 def test_conflicting_entries_are_open_until_one_is_safe():

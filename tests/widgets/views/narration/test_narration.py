@@ -278,12 +278,24 @@ def latest(cluster: Cluster) -> Narration:
 
 def test_no_fault_is_hidden_by_a_later_action_at_the_same_time():
     cluster = led_by_s1(5)
-    for name in ("S3", "S4", "S5"):
-        cluster.crash(name)
+    cluster.pause("S3")
+    cluster.crash("S4", "S5")
     cluster.submit("SET x 1", through="S1")
     text = latest(cluster).text
     assert text.startswith("S5 crashes. ")
     assert text == Mentions("before: S4 crashed … same time: C1 … SET x 1 … 1 more action")
+    assert text.endswith("Figure 2")
+
+
+@pytest.mark.parametrize("loses_writes", [False, True])
+def test_crashes_share_a_sentence_if_their_disks_keep_the_same(loses_writes: bool):
+    cluster = led_by_s1(5)
+    cluster.set_disk("S3", loses_writes=loses_writes)
+    cluster.run_for(1)
+    cluster.crash("S3", "S4", "S5")
+    narration = latest(cluster)
+    assert sorted(re.findall(r"S\d", narration.text)) == ["S3", "S4", "S5"]
+    assert narration.servers == (("S5",) if loses_writes else ("S3", "S4", "S5"))
 
 
 @pytest.mark.parametrize("first, second", [("crash", "restart"), ("pause", "resume")])
@@ -391,7 +403,7 @@ def test_sentences_fit_none_one_and_many(scenario):
         for text in (narrate(trace, position).text, event_text(event)):
             ranges = re.findall(r"entries (\d+)–(\d+)", text)
             assert all(int(first) < int(last) for first, last in ranges), text
-            assert not re.search(r"entry 0|\b1 entries|are (now )?S\d[.;]", text), text
+            assert not re.search(r"\W's |entry 0|\b1 entries|are (now )?S\d[.;]", text), text
 
 
 @pytest.mark.parametrize("has_session", [True, False])
@@ -406,3 +418,39 @@ def test_a_client_that_gives_up_is_in_doubt_only_if_it_sent_its_command(has_sess
     assert "gives up" in text
     assert ("whether" in text) == has_session
     assert ("never sent" in text) == (not has_session)
+
+
+@pytest.mark.parametrize("fault", ["isolate", "crash"])
+def test_a_server_that_syncs_only_a_new_term_is_not_said_to_store_entries(fault: str):
+    cluster = led_by_s1(3, Config())
+    getattr(cluster, fault)("S1")
+    cluster.run_for(900)
+    cluster.heal()
+    if fault == "crash":
+        cluster.restart("S1")
+    start = len(cluster.trace)
+    cluster.run_for(300)
+    trace = cluster.trace
+    syncs = [event for event in trace[start:] if isinstance(event, ev.Synced)]
+    sync = next(event for event in syncs if event.server == "S1" and event.current_term > 1)
+    assert sync.last_index == 1
+    narration = narrate(trace, trace.position_at(sync.at_ms))
+    assert narration.text == Mentions(f"S1 … term {sync.current_term}")
+    assert "entry" not in narration.text
+    assert not narration.entry
+
+
+def test_a_server_that_syncs_a_snapshot_is_said_to_store_it():
+    assert Mentions("S3 … stored … snapshot") in story(lagging_server).values()
+
+
+@pytest.mark.parametrize("has_session", [False, True])
+def test_a_request_for_a_session_is_not_told_as_the_write(has_session: bool):
+    cluster = led_by_s1(3)
+    if has_session:
+        cluster.client().set("y", 1)
+        cluster.run_for(1)
+    cluster.submit("SET x 1", through="S1")
+    _, request = latest(cluster).text.split("S1")
+    assert ("SET x 1" in request) == has_session
+    assert ("session" in request) == (not has_session)

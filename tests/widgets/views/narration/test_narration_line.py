@@ -80,7 +80,7 @@ def test_a_write_is_told_as_asked_copied_committed_and_applied():
     asked, copied, committed, applied = told_while_playing(cluster, 300)
     assert asked == "C1 asks S2 to SET x 1. §8"
     assert copied == Mentions("S2 appends … “SET x 1” … entry 2")
-    assert committed == Mentions("S2 commits entry 2 … 3 of 5 … answers C1")
+    assert committed == Mentions("majority … 3 of 5 … entry 2 … S2 commits … answers C1")
     assert applied == Mentions("from S2 … entry 2 is committed … applies")
 
 
@@ -96,8 +96,8 @@ def test_figure_8_by_hand_tells_what_each_delivered_message_causes():
         )
         told += told_while_playing(cluster, 50)
     assert told[-4].startswith("S2 appends entry 2")
-    assert told[-3] == Mentions("S1 … 2 of 3 … entry 2 … can't commit … §5.4.2")
-    assert told[-1].startswith("S1 commits entries 1–3")
+    assert told[-3] == Mentions("2 of 3 … entry 2 … S1 can't commit … §5.4.2")
+    assert "S1 commits entries 1–3" in told[-1]
 
 
 def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: Cluster):

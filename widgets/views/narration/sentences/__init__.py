@@ -5,6 +5,7 @@ function in one of the other modules describes it. That function also looks at t
 events, so that one sentence can cover the vote that arrives, the majority, and the new leader.
 """
 
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -13,7 +14,7 @@ from msgspec.structs import replace
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.actions import CreateServer, SetLink, Submit
+from raftcore.vocabulary.actions import Crash, CreateServer, SetLink, Submit
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text, done_text
@@ -34,6 +35,9 @@ MAX_MOMENTS = 50
 
 MAX_ACTIONS = 2
 """The maximum number of simultaneous actions to name. A new network shape takes many actions."""
+
+CITATION = re.compile(r" (§|Thesis |Figure )[\d.]+$")
+"""The reference that ends a narration."""
 
 SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], ...] = (
     (events.Halted, faults.halted),
@@ -84,7 +88,7 @@ def beginning(view: ClusterView) -> Narration:
             "These servers report only their term, whether they lead, and what they apply."
         )
     return Narration(
-        "All servers start as followers. The first whose timer runs out asks for votes. §5.2"
+        "All servers start as followers. The first one whose timer runs out asks for votes. §5.2"
     )
 
 
@@ -113,6 +117,8 @@ def _with_other_actions(text: str, moment: Moment) -> str:
     omitted_types: tuple[type, ...] = (CreateServer,)
     if isinstance(first_event, events.Acted) and isinstance(first_event.action, SetLink):
         omitted_types += (SetLink,)  # the main sentence covers all changes of links
+    if faults.crashed_together(moment):
+        omitted_types += (Crash,)
     other_actions = [
         action for action in moment.other_actions if not isinstance(action, omitted_types)
     ]
@@ -124,7 +130,9 @@ def _with_other_actions(text: str, moment: Moment) -> str:
         done_text(action) for action in named_actions if not isinstance(action, Submit)
     ]
     command_texts = [_submit_text(action) for action in named_actions if isinstance(action, Submit)]
-    text = text.removesuffix(".")
+    match = CITATION.search(text)
+    citation = match[0] if match else ""
+    text = text.removesuffix(citation).removesuffix(".")
     if earlier_texts:
         text += f". Just before: {', '.join(earlier_texts)}"
     if command_texts:
@@ -132,7 +140,7 @@ def _with_other_actions(text: str, moment: Moment) -> str:
     unnamed_count = len(other_actions) - len(named_actions)
     if unnamed_count:
         text += f", and {counted(unnamed_count, 'more action')}"
-    return f"{text}."
+    return f"{text}.{citation}"
 
 
 def _submit_text(action: Submit) -> str:

@@ -6,7 +6,8 @@ the cluster's state. `uses(rule)` is false if the user has replaced that rule.
 
 from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.vocabulary import events
-from raftcore.vocabulary.commands import Call, Get, ReadMode
+from raftcore.vocabulary.commands import Call, Get, OpenSession, ReadMode
+from raftcore.vocabulary.messages import ClientRequest
 from widgets.text.commands import command_text
 from widgets.text.format import clip
 from widgets.views.narration.sentences.moment import EventContext, Narration
@@ -46,11 +47,11 @@ def invoked(event: events.Invoked, context: EventContext) -> Narration:
     command = command_text(event.command, 18)
     if request is None:
         return Narration(f"{event.client} wants to {command}. §8", (event.client,))
-    return Narration(
-        f"{event.client} asks {request.target} to {command}. §8",
-        (event.client, request.target),
-        request.id,
-    )
+    if isinstance(request.message, ClientRequest) and request.message.command == OpenSession():
+        text = f"{event.client} wants to {command}, and first asks {request.target} for a session."
+    else:
+        text = f"{event.client} asks {request.target} to {command}."
+    return Narration(f"{text} §8", (event.client, request.target), request.id)
 
 
 def read_started(event: events.ReadStarted, context: EventContext) -> Narration | None:

@@ -8,6 +8,7 @@ from math import inf
 
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
@@ -154,7 +155,7 @@ def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted
     target = event.target
     vote_kind = "pre-vote" if isinstance(event.message, PreVoteReply) else "vote"
     if not granted:
-        verb = "would not vote" if vote_kind == "pre-vote" else "has not voted"
+        verb = "would not vote" if vote_kind == "pre-vote" else "refused to vote"
         return f"{target} learns that {source} {verb} for it."
     leads = target in context.before.servers and context.server(target).role is Role.LEADER
     if not leads and context.server(target).node:
@@ -225,9 +226,10 @@ def sent(event: events.MessageSent, context: EventContext) -> Narration:
             (event.source,),
         )
     if isinstance(event.message, ClientRequest):
-        command = command_text(event.message.command, 18)
+        command = event.message.command
+        request = "for a session" if command == OpenSession() else f"to {command_text(command, 18)}"
         return Narration(
-            f"{event.source} asks {event.target} to {command}. §8",
+            f"{event.source} asks {event.target} {request}. §8",
             (event.source, event.target),
             event.id,
         )

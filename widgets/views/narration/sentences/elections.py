@@ -13,6 +13,7 @@ from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
 from raftcore.vocabulary.messages import RequestVote
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import join_with_and
+from widgets.text.events import vote_refusal_text
 from widgets.views.narration.sentences.moment import EventContext, Narration, count_text
 
 
@@ -40,7 +41,7 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
     if leader.role is not Role.LEADER or event.role is Role.LEADER:
         return None
     if event.term > leader.current_term:
-        return _later_term(event, cause, consequence=" and steps down")
+        return _later_term(event, cause, consequence=", and steps down")
     if name not in leader.configuration.all_voters:
         return Narration(f"{name} is no longer a voter and steps down. §6", (name,))
     if leader.node or not context.before.uses("has_lost_majority", "is_quorum"):
@@ -62,7 +63,7 @@ def _later_term(
     There is no `cause` if the message arrived earlier and had to wait, for example for the disk.
     """
     name = event.server
-    ending = f"of the later term {event.term}{consequence}. §5.1"
+    ending = f"that term {event.term} has begun{consequence}. §5.1"
     if cause is None:
         return Narration(f"{name} learns {ending}", (name,))
     return Narration(f"{name} learns from {cause.source} {ending}", (name, cause.source), cause.id)
@@ -203,13 +204,10 @@ def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narra
 
 
 def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
-    vote_text = "a pre-vote" if event.pre_vote else "its vote"
     if known_reason(context.before, event.reason) is Reason.UNKNOWN:
         text = why_node_refused(context.moment.trace, context.position)
     else:
-        text = (
-            f"{event.server} refuses {event.candidate} {vote_text}: {_why_refused(event, context)}"
-        )
+        text = f"{vote_refusal_text(event)}: {_why_refused(event, context)}"
     cause = context.delivery(event.server)
     return Narration(text, (event.server, event.candidate), cause.id if cause else 0)
 
@@ -221,7 +219,7 @@ def _why_refused(event: events.VoteDenied, context: EventContext) -> str:
             return _compare_logs(event, voter, context)
         case Reason.ALREADY_VOTED if voter.voted_for:
             candidate = "itself" if voter.voted_for == voter.id else voter.voted_for
-            return f"{voter.id} has voted for {candidate} in term {voter.current_term}. §5.2"
+            return f"it has already voted for {candidate} in term {voter.current_term}. §5.2"
         case Reason.STALE_TERM:
             return f"{voter.id} is already in term {voter.current_term}. §5.1"
         case Reason.LEADER_HEARD:
@@ -241,8 +239,8 @@ def _compare_logs(event: events.VoteDenied, voter: ServerView, context: EventCon
         return f"{event.candidate}'s log is empty, and {voter.id}'s is not. §5.4.1"
     if candidate_term != own_term:
         return (
-            f"{event.candidate}'s last entry is of term {candidate_term}, "
-            f"and {voter.id}'s of term {own_term}. §5.4.1"
+            f"{event.candidate}'s last entry is from term {candidate_term}, "
+            f"and {voter.id}'s from term {own_term}. §5.4.1"
         )
     return (
         f"{event.candidate}'s log ends at entry {candidate_index}, "
@@ -253,7 +251,7 @@ def _compare_logs(event: events.VoteDenied, voter: ServerView, context: EventCon
 def _leader_activity(voter: ServerView) -> str:
     """Why a server believes that there is a leader."""
     if voter.role is Role.LEADER:
-        return f"{voter.id} itself leads"
+        return f"{voter.id} is the leader"
     activity = f"heard from {voter.leader}" if voter.leader else "started, or heard from a leader,"
     return f"{voter.id} {activity} less than an election timeout ago"
 

@@ -11,16 +11,19 @@ from typing import Any
 from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions, events
-from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 from widgets.text.commands import action_text, command_text, timing_text
 from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
 from widgets.text.format import clip
 from widgets.text.messages import message_name
-from widgets.views.narration.sentences.moment import EventContext, Narration
+from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
 
 
 def crashed(event: events.Crashed, context: EventContext) -> Narration:
+    if names := crashed_together(context.moment):
+        text = f"{join_with_and(names)} crash. Their disks keep what was synced. Figure 2"
+        return Narration(text, names)
     server = context.server(event.server)
     subject = event.server
     if server.role is Role.LEADER:
@@ -35,6 +38,24 @@ def crashed(event: events.Crashed, context: EventContext) -> Narration:
     else:
         disk_text = "keeps what was synced"
     return Narration(f"{subject} crashes. Its disk {disk_text}. Figure 2", (event.server,))
+
+
+def crashed_together(moment: Moment) -> tuple[ServerId, ...]:
+    """The servers that crashed, if the moment's only faults are several ordinary crashes."""
+    first_event = moment.events[0]
+    if not isinstance(first_event, events.Acted):
+        return ()
+    names = []
+    for action in (*moment.other_actions, first_event.action):
+        if isinstance(action, actions.Submit):
+            continue
+        if not (isinstance(action, actions.Crash) and action.power_loss):
+            return ()
+        server = moment.after.servers[action.server]
+        if server.alive or (server.disk and server.disk.loses_writes):
+            return ()
+        names.append(server.id)
+    return tuple(names) if len(names) > 1 else ()
 
 
 def halted(event: events.Halted, context: EventContext) -> Narration:

@@ -24,8 +24,8 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import entries_text, join_with_and
 from widgets.text.commands import command_text
-from widgets.text.quorums import quorums, tally
-from widgets.views.narration.sentences.moment import EventContext, Narration, count_text
+from widgets.text.quorums import Quorum, quorums, tally
+from widgets.views.narration.sentences.moment import EventContext, Narration
 
 
 def committed(event: events.Committed, context: EventContext) -> Narration | None:
@@ -64,28 +64,33 @@ def committed(event: events.Committed, context: EventContext) -> Narration | Non
 
 
 def _leader_commit_text(event: events.Committed, leader: ServerView, context: EventContext) -> str:
-    """The sentence for a leader's commit.
-
-    For example: "S2 commits entry 4: it knows that 3 of 5 have it. It applies it. §5.3".
-    """
+    """The sentence for a leader's commit, which begins with the majority if that is the reason."""
+    name = leader.id
     first_index = leader.commit_index + 1
     last_index = event.index
-    count = count_text(leader.configuration, _known_holders(leader, last_index))
-    clients = _answered_clients(leader.id, context)
-    answers_clause = f" and answers {join_with_and(clients)}" if clients else ""
+    clients = _answered_clients(name, context)
+    answers = [f"answers {join_with_and(clients)}"] if clients else []
     entries = entries_text(first_index, last_index)
-    if leader.configuration.all_voters == (leader.id,):
-        return f"{leader.id}, the only voter, commits {entries}{answers_clause}. §5.3"
+    if leader.configuration.all_voters == (name,):
+        return f"{name}, the only voter, {join_with_and([f'commits {entries}', *answers])}. §5.3"
     pronoun = "it" if first_index == last_index else "them"
-    applies_sentence = f" It applies {pronoun}{answers_clause}." if _applies(event, context) else ""
-    if not _uses_raft_commit_rule(leader, context):
-        return f"{leader.id} commits {entries}.{applies_sentence} §5.3"
-    opening = f"{leader.id} commits {entries}: it knows that {count} have"
+    next_steps = [f"applies {pronoun}", *answers] if _applies(event, context) else []
+    groups = quorums(leader.configuration, _known_holders(leader, last_index))
+    if not (_uses_raft_commit_rule(leader, context) and all(group.is_met for group in groups)):
+        return f"{name} {join_with_and([f'commits {entries}', *next_steps])}. §5.3"
     term = leader.current_term
     # Entries of earlier terms are committed only along with one of the leader's own term.
     if leader.log.term_at(first_index) < term and leader.log.term_at(last_index) == term:
-        return f"{opening} entry {last_index}, of its own term. §5.4.2"
-    return f"{opening} {pronoun}.{applies_sentence} §5.3"
+        cause = _confirmation_text(groups, f"entry {last_index}")
+        return f"{cause}, from {name}'s own term, so {name} commits {entries}. §5.4.2"
+    steps = join_with_and([f"commits {pronoun}", *next_steps])
+    return f"{_confirmation_text(groups, entries)}, so {name} {steps}. §5.3"
+
+
+def _confirmation_text(groups: list[Quorum], entries: str) -> str:
+    if len(groups) > 1:
+        return f"Both majorities ({tally(groups)}) have confirmed {entries}"
+    return f"A majority ({tally(groups)}) has confirmed {entries}"
 
 
 def _uses_raft_commit_rule(leader: ServerView, context: EventContext) -> bool:
@@ -126,10 +131,8 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     groups = quorums(leader.configuration, _known_holders(leader, index))
     if not all(group.is_met for group in groups):
         return None
-    text = (
-        f"{leader.id} knows that {tally(groups)} have entry {index}, but can't commit it: "
-        "it is from an older term. §5.4.2"
-    )
+    confirmation = _confirmation_text(groups, f"entry {index}")
+    text = f"{confirmation}, but {leader.id} can't commit it: it is from an older term. §5.4.2"
     return Narration(text, (leader.id, event.follower), entry=index)
 
 
@@ -159,7 +162,7 @@ def truncated(event: events.LogTruncated, context: EventContext) -> Narration | 
         or not context.after.uses("answer_append_entries")
     ):
         return Narration(f"{name} deletes {entries}. §5.3", (name,), entry=event.last_index + 1)
-    text = f"{name} deletes {entries}: the log of {cause.source}, its leader, differs there. §5.3"
+    text = f"{name} deletes {entries}: its log conflicts with leader {cause.source}'s. §5.3"
     return Narration(text, (name, cause.source), cause.id, event.last_index + 1)
 
 
@@ -171,10 +174,9 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
             f"{event.leader} sent it in term {event.term}, and {name} is in term "
             f"{context.server(name).current_term}. §5.1"
         ),
-        Reason.LOG_GAP: f"it continues after entry {prev_index}, which {name} lacks. §5.3",
+        Reason.LOG_GAP: f"{name} lacks the preceding entry, at index {prev_index}. §5.3",
         Reason.LOG_CONFLICT: (
-            f"it continues after entry {prev_index}, "
-            f"which has a different term in {name}'s log. §5.3"
+            f"the preceding entry, at index {prev_index}, has a different term on {name}. §5.3"
         ),
     }
     explanation = reasons.get(event.reason, f"{event.reason.value}.")
@@ -227,43 +229,53 @@ def _command(entry: Entry) -> str:
         return "a configuration"
     if isinstance(entry.command, OpenSession):
         return f"a session for {entry.client_id}"
-    return f"{entry.client_id}'s “{command_text(entry.command, 18)}”"
+    command = f"“{command_text(entry.command, 18)}”"
+    # The entries of initial logs have no client.
+    return f"{entry.client_id}'s {command}" if entry.client_id else command
 
 
 def synced(event: events.Synced, context: EventContext) -> Narration:
     """A disk has synced, so the server may send the messages that waited for it (Figure 2)."""
     name = event.server
-    last_index = event.last_index
+    server = context.server(name)
     messages = context.later(events.MessageSent, name)
     # Another Raft may send what it has not saved, so its messages say nothing about its disk.
-    if messages and not context.server(name).node:
-        narration = _sent_after_sync(event, messages[0])
+    if messages and not server.node:
+        narration = _sent_after_sync(event, messages[0], server.synced_index)
         if narration is not None:
             return narration
-    content = f"its log up to entry {last_index}" if last_index else "its term and vote"
-    return Narration(f"{name} has stored {content} on disk. Figure 2", (name,), entry=last_index)
+    entry = 0
+    if server.snapshots and not server.snapshots[-1].synced:
+        content = "its snapshot"
+    elif event.last_index > server.synced_index:
+        entry = event.last_index
+        content = f"its log up to entry {entry}"
+    elif event.voted_for:
+        content = f"term {event.current_term} and its vote"
+    else:
+        content = f"term {event.current_term}"
+    return Narration(f"{name} has stored {content} on disk. Figure 2", (name,), entry=entry)
 
 
-def _sent_after_sync(event: events.Synced, send_event: events.MessageSent) -> Narration | None:
-    """The sentence for a sync and the message that waited for it; None for other messages."""
+def _sent_after_sync(
+    event: events.Synced, send_event: events.MessageSent, old_synced_index: Index
+) -> Narration | None:
+    """The sentence for a sync and a message about what it stored; None for other messages."""
     name = event.server
     match send_event.message:
         case RequestVote(term=term):
-            text = (
-                f"{name} has stored its vote for itself, and asks the others for theirs in "
-                f"term {term}. §5.2"
-            )
+            text = f"{name} has stored its own vote, and asks for votes in term {term}. §5.2"
             return Narration(text, (name,))
         case RequestVoteReply(vote_granted=True):
             text = f"{name} has stored its vote, and sends it to {send_event.target}. §5.2"
             return Narration(text, (name, send_event.target), send_event.id)
-        case AppendEntries(entries=entries) if entries:
+        case AppendEntries(entries=entries) if entries and event.last_index > old_synced_index:
             last_index = event.last_index
             text = f"{name} has stored entry {last_index}, and sends it to its followers. §5.3"
             return Narration(text, (name,), entry=last_index)
-        case AppendEntriesReply(success=True, match_index=match_index) if match_index:
-            text = f"{name} has stored entry {match_index}, and tells {send_event.target}. §5.3"
-            return Narration(text, (name, send_event.target), send_event.id, match_index)
+        case AppendEntriesReply(success=True, match_index=index) if index > old_synced_index:
+            text = f"{name} has stored entry {index}, and tells {send_event.target}. §5.3"
+            return Narration(text, (name, send_event.target), send_event.id, index)
     return None
 
 
@@ -305,7 +317,7 @@ def configuration_used(
         if configuration.learners:
             learners = f"; {join_with_and(configuration.learners)} {predicate}"
         voters = join_with_and(configuration.voters)
-        text = f"For {event.server} {_voters_are(configuration)} now {voters}{learners}. §6"
+        text = f"For {event.server}, {_voters_are(configuration)} now {voters}{learners}. §6"
     return Narration(text, (event.server,), entry=event.index)
 
 

@@ -96,7 +96,7 @@ def why_node_refused(trace: Trace, position: int) -> str:
     if isinstance(event, VoteDenied):
         peer = event.candidate
         rule = ProgressRule.GRANT_VOTE
-        request_text = f"{peer} {'a pre-vote' if event.pre_vote else 'its vote'}"
+        request_text = f"to {'pre-vote' if event.pre_vote else 'vote'} for {peer}"
     else:
         peer = event.leader
         rule = ProgressRule.ACCEPT_ENTRIES

@@ -206,7 +206,7 @@ def test_a_split_vote_without_timers_is_explained():
     cluster.time_out("S2")
     cluster.run_for(100)
     assert why_no_leader(cluster.view) == Mentions("S1 and S2 … not report … election timer")
-    assert re.search(r"refuses S1 .*votedFor S2", all_texts(cluster))
+    assert re.search(r"refuses to vote for S1.*votedFor S2", all_texts(cluster))
 
 
 @pytest.mark.parametrize(

@@ -56,6 +56,9 @@ def _leader_delays(view: ClusterView, wait: Wait, leader: ServerView) -> list[Ob
         if view.uses("is_quorum"):
             prompt_voters = [name for name in voters if not delays[name]]
             needed_names.update(missing_voters(leader.configuration, prompt_voters))
+            # A leader that reaches no majority in time may be waiting for a late reply.
+            for name in missing_voters(leader.configuration, voters):
+                delays[name] = _poor_link(view, name, [leader.id])
     return [delay for name in sorted(needed_names) if (delay := delays.get(name))]
 
 

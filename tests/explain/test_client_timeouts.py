@@ -25,7 +25,7 @@ def test_a_missing_majority(
             cluster.client().set("x", 0)
         names = [cluster.leader, *cluster.followers] if hits_leader else cluster.followers
         getattr(cluster, fault)(*names[:3])
-        with pytest.raises(UnknownOutcomeError, match=f"majority.*{cause}"):
+        with pytest.raises(UnknownOutcomeError, match=f"{cause}.*majority"):
             cluster.client().run(command)
 
 
@@ -33,7 +33,7 @@ def test_a_missing_majority(
 def test_a_client_that_is_cut_off_from_the_leader(seed: int):
     cluster = quiet_cluster(seed)
     cluster.partition({"C1", *cluster.followers[:2]}, {cluster.leader, *cluster.followers[2:]})
-    with pytest.raises(UnknownOutcomeError, match=f"{cluster.leader}.* cut"):
+    with pytest.raises(UnknownOutcomeError, match=f"partition.*{cluster.leader} leads.*heal"):
         cluster.client().cas("x", None, 1)
 
 
@@ -47,7 +47,7 @@ def test_a_late_result_gives_the_cause_at_the_time():
     cluster.run_for(1_000)
     events = cluster.trace.to_bytes()
     for operation in operations:
-        with pytest.raises(UnknownOutcomeError, match=r"majority.*crashed"):
+        with pytest.raises(UnknownOutcomeError, match=r"crashed.*majority"):
             operation.result()
     assert cluster.trace.to_bytes() == events
 

@@ -8,7 +8,7 @@ from helpers.view_builders import cluster_view, server
 
 from raftcore import Cluster, Config, Role
 from raftcore.cluster.cluster import run_until_view
-from raftcore.explain import why_no_leader, why_not_committed
+from raftcore.explain import why_not_committed
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import Restarted
 from raftcore.vocabulary.membership import Configuration
@@ -24,8 +24,7 @@ def test_an_entry_in_a_minority_is_not_committed() -> None:
     assert heard_ms is not None
     assert heard_ms <= cut_ms
     assert sentence == Mentions(
-        "S1 commits entry 2 … 3 of 5 … stored … S1 and S2 … S3, S4 and S5 … cut … S1 … "
-        f"{cut_ms:,.0f} ms … no majority … answered … S1 … {heard_ms:,.0f} ms … §5.3"
+        "S1 and S2 … cut off … 2 of 5 … can't commit entry 2 … only S1 and S2 … heal … §5.3"
     )
     assert why_not_committed(cluster.view, 2, "S2") == sentence.replace("of S1", "of S2", 1)
 
@@ -37,10 +36,8 @@ def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:
     cluster.set_link("S1", "S4", up=False)
     cluster.set_link("S5", "S1", up=False)
     ask_s1(cluster, wait_ms=40)
-    cut_ms = f"{cluster.now_ms - 40:,.0f} ms"
     assert why_not_committed(cluster.view, 2) == Mentions(
-        f"S5 … reach S1 … {cut_ms} (cut link) … S2 … crashed … "
-        f"S4 … received nothing … S1 … {cut_ms} (cut link) … S3 … paused"
+        "S2 … crashed … S3 … paused … S1 can't send to S4 … S1 can't hear S5"
     )
 
 
@@ -101,10 +98,8 @@ def test_figure_8_an_entry_of_an_earlier_term_is_not_committed_by_counting() -> 
             >= 2
         ),
     )
-    term = leader.current_term
     assert why_not_committed(cluster.view, 2) == Mentions(
-        f"{leader.id} leads term {term} … only … commits entry 2 … term 1 … entry 3 … 3 of 5 … "
-        "stored"
+        "Entry 2 … term 1 … S1 leads term 3 … only … entry 3 … 3 of 5 … stored"
     )
     assert why_not_committed(cluster.view, 2).endswith("§5.4.2, Figure 8")
 
@@ -118,8 +113,10 @@ def test_a_joint_configuration_needs_two_majorities() -> None:
     cluster.partition(["S1", "S2", "S3"])
     cluster.run_for(60)
     sentence = why_not_committed(cluster.view, cluster.view.servers["S1"].configuration_index)
-    assert sentence == Mentions("2 of 3 (S1 S2 S3) and 2 of 3 (S1 S4 S5) … stored … S1, S2 and S3")
-    assert sentence == Mentions("S4 and S5 … cut … S1")
+    assert sentence == Mentions(
+        "2 of 3 (S1 S2 S3) and 2 of 3 (S1 S4 S5) … only S1, S2 and S3 … stored"
+    )
+    assert sentence == Mentions("S1, S2 and S3 … cut off")
     assert sentence.endswith("§6")
 
 
@@ -145,13 +142,12 @@ def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> No
     later = view.leader
     assert later
     if view.servers["S1"].role is Role.LEADER:
-        assert (
-            f"meanwhile {later} leads term {view.servers[later].current_term}"
-            in why_not_committed(view, 2, "S1")
+        assert f"{later} leads term {view.servers[later].current_term}" in why_not_committed(
+            view, 2, "S1"
         )
     run_until_view(cluster, lambda view: view.servers[later].commit_index >= 2)
     assert why_not_committed(cluster.view, 2, "S2") == Mentions(
-        "Never … conflicts … Entry 2 of S1 and S2 … overwritten … C1 … waiting … §5.3"
+        "majority … Entry 2 of S1 and S2 … overwritten … C1 … waiting … §5.3"
     )
 
 
@@ -160,10 +156,10 @@ def test_a_follower_learns_of_a_commit_later() -> None:
     cluster.submit("SET x 1", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     assert why_not_committed(cluster.view, 2, "S2") == Mentions(
-        "Entry 2 … committed … S1 … S2 learns … message … §5.3"
+        "Entry 2 … committed … S1 … S2 … yet to hear … §5.3"
     )
     cluster.crash("S2")
-    assert "but S2 has crashed. §5.3" in why_not_committed(cluster.view, 2, "S2")
+    assert "S2 has crashed" in why_not_committed(cluster.view, 2, "S2")
 
 
 def test_a_new_leader_does_not_know_what_its_predecessor_committed() -> None:
@@ -176,8 +172,7 @@ def test_a_new_leader_does_not_know_what_its_predecessor_committed() -> None:
     assert cluster.view.servers["S3"].commit_index == 1
     for name in ("S2", "S3"):
         assert why_not_committed(cluster.view, 2, name) == Mentions(
-            "Entry 2 … committed … S1 … S3 … leader … term 2 … not … S3 leads term 2 … only … "
-            "commits entry 2 … term 1 … entry 3"
+            "Entry 2 … committed … S1 … S3 … leader … term 2 … only … own term … §5.4.2"
         )
 
 
@@ -189,7 +184,7 @@ def test_without_a_leader_a_follower_learns_of_no_commit() -> None:
     cluster.crash("S1")
     assert cluster.view.servers["S3"].commit_index == 1
     assert why_not_committed(cluster.view, 2, "S3") == Mentions(
-        f"Entry 2 … committed … S2 … S3 … learn … leader … {why_no_leader(cluster.view)}"
+        "S1 … crashed … Entry 2 … committed … S2 … S3 … yet to hear … elect"
     )
 
 
@@ -199,10 +194,9 @@ def test_a_paused_leader_commits_nothing() -> None:
     cluster.pause("S1")
     cluster.run_for(100)
     assert why_not_committed(cluster.view, 2) == Mentions(
-        "S1 … paused … S1 commits entry 2 … 2 of 3 … stored … S1 … S2 and S3 … stored … S1 … "
-        "not … §5.3"
+        "S1 … paused … can't commit entry 2 … majority … stored … resume S1 … §5.3"
     )
-    assert "leader, but S1 is paused. §5.3" in why_not_committed(
+    assert "S1, the last leader, is paused" in why_not_committed(
         committed_by_a_paused_leader().view, 2, "S2"
     )
 
@@ -223,7 +217,7 @@ def test_without_a_leader_nothing_is_committed() -> None:
     cluster.crash("S1")
     cluster.crash("S2")
     assert why_not_committed(cluster.view, 2) == Mentions(
-        "Entry 2 … leader … commit … leader … votes … 2 of 3 … S1 and S2 … crashed … §5.2"
+        "S1 and S2 … crashed … 1 of 3 … Entry 2 … leader … commit … restart S2"
     )
 
 
@@ -233,10 +227,12 @@ def test_a_crash_loses_the_commit_index() -> None:
     for name in cluster.server_ids:
         cluster.crash(name)
     unknown = "Entry 2 is committed … no running server knows … §5.4.1 … volatile … next leader … "
-    assert why_not_committed(cluster.view, 2) == Mentions(unknown + why_no_leader(cluster.view))
+    assert why_not_committed(cluster.view, 2) == Mentions(
+        "crashed … Entry 2 is committed … no running server knows … next leader … §5.4.1"
+    )
     cluster.restart("S1")
     assert why_not_committed(cluster.view, 2) == Mentions(
-        f"{unknown}A leader … votes … 2 of 3 … S2 and S3 … crashed … §5.2"
+        "S2 and S3 … crashed … Entry 2 is committed … no running server knows … next leader"
     )
     cluster.restart("S2")
     cluster.run_until(lambda cluster: cluster.leader is not None)

@@ -147,7 +147,7 @@ def test_question_without_a_server_is_about_the_leaders_log_or_the_latest_entry(
     ).startswith("S2 commits entry 1 once")
     conflicting = cluster_view(leader(term=3), follower("S2", 2, term=3), follower("S3", term=3))
     assert why_not_committed(conflicting, 1) == Mentions(
-        "S1 leads term 3 … only … commits entry 1 … term 1"
+        "Entry 1 … term 1 … S1 leads term 3 … only"
     )
     leaderless = cluster_view(
         follower("S1", 1, leader=None),
@@ -162,12 +162,12 @@ def test_compacted_entry_is_the_same_everywhere() -> None:
     sentence = why_not_committed(
         cluster_view(compacted, follower("S2", 2, term=2), follower("S3")), 1, "S2"
     )
-    assert sentence == Mentions("Entry 1 … committed … S1 … S2 learns … message … §5.3")
+    assert sentence == Mentions("Entry 1 … committed … S1 … S2 … yet to hear … §5.3")
     known = replace(whole, log=whole.log.compact(1, 1))
     sentence = why_not_committed(
         cluster_view(known, follower("S2", 2, term=2), follower("S3")), 1, "S2"
     )
-    assert sentence == Mentions("Never … index 1 … committed … term 1 … S2 … delete … entry … §5.3")
+    assert sentence == Mentions("Index 1 … committed … term 1 … S2 … delete … entry … §5.3")
 
 
 def test_server_that_deleted_a_committed_entry_does_not_know_it() -> None:
@@ -185,7 +185,7 @@ def test_cut_link_keeps_a_follower_from_learning_of_a_commit() -> None:
         cut_ms={("S1", "S2"): 700.0},
     )
     assert why_not_committed(view, 1, "S2") == Mentions(
-        "learns … S2 … received nothing … S1 … 700 ms (cut … §5.3"
+        "S2 can't hear S1 … cut … committed … heal … §5.3"
     )
 
 
@@ -230,19 +230,17 @@ def test_message_that_carries_the_entry_is_named(
         messages=Map({message.id: message for message in messages}),
         held_ms=Map(dict.fromkeys(held, 5.0)),
     )
-    assert f"S2 {why}, and S3 has crashed" in why_not_committed(
-        view, 1
-    ) or f"S3 has crashed, and S2 {why}" in why_not_committed(view, 1)
+    assert f"S2 {why}." in why_not_committed(view, 1)
 
 
-def test_all_that_is_relevant_is_added() -> None:
+def test_a_later_leader_that_lacks_the_entry_is_named() -> None:
     configuration = Configuration(("S2", "S3"), learners=("S4", "S5"))
     old = leader(configuration=configuration, progress=matched(S2=0, S3=0, S4=1))
     view = cluster_view(
         old, follower("S2"), leader("S3", terms=(), term=3), follower("S4", 1), follower("S5")
     )
     assert why_not_committed(view, 1, "S1") == Mentions(
-        "S4 … learners … not … S1 … no … voter … not … S3 leads term 3 … §5.3"
+        "S3 leads term 3 … lacks … entry 1 … S1 must delete … §5.3"
     )
 
 
@@ -348,7 +346,7 @@ def test_command_in_the_logs_of_two_leaders_waits_for_the_later_one() -> None:
     assert asked(cluster_view(old, follower("S2"), new)) == Mentions("S3 … index 2")
     behind = replace(new, log=new.log.truncate(1).append((no_op(2),)))
     sentence = asked(cluster_view(old, follower("S2"), behind))
-    assert sentence == Mentions("S1 … index 2 … committed … applied … S1 commits entry 2")
+    assert sentence == Mentions("S1 … index 2 … S1 commits entry 2")
 
 
 def test_request_for_a_session_is_named() -> None:
@@ -368,10 +366,10 @@ def test_client_will_find_the_leader_paused() -> None:
     dropped = MessageDropped(
         950.0, 3, "C1", "S3", ClientRequest("C1", 1, Set("x", "1")), Reason.LOST
     )
-    view = cluster_view(leader(commit_index=1, paused=True), follower("S2", 1), follower("S3", 1))
-    assert asked(view, latest=dropped) == Mentions(
-        "request … S3 … dropped (lost) … C1 … S1 leads … paused … §8"
+    view = cluster_view(
+        leader(commit_index=1, paused=True), follower("S2", 1), follower("S3", 1), last_elected="S1"
     )
+    assert asked(view, latest=dropped) == Mentions("S1 … paused … C1 … elected … §8")
 
 
 def test_waiting_clients_are_named() -> None:
@@ -385,11 +383,11 @@ def test_read_waits_for_the_first_entry_of_a_term() -> None:
     view = cluster_view(
         leader(term=2, commit_index=1), follower("S2", 1, term=2), follower("S3", 1, term=2)
     )
-    assert asked(view, ReadMode.LEASE) == Mentions("(thesis 6.4, step 1) … about … append … §8")
+    assert asked(view, ReadMode.LEASE) == Mentions("own term 2 … no such entry … Thesis 6.4")
     other = leader("S3", terms=(1, 1), term=2, commit_index=1)
     assert asked(
         cluster_view(follower("S1", 1, 1, term=2), follower("S2", 1, term=2), other), ReadMode.LEASE
-    ) == Mentions("commits entry 2 … term 1 … entry 3")
+    ) == Mentions("own term 2 … no such entry")
 
 
 @pytest.mark.parametrize(

@@ -35,7 +35,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 
-SECTION = re.compile(r"(§[\d.]+|[Tt]hesis [\d.]+\d|Figure 8)$")
+SECTION = re.compile(r"(§[\d.]+|[Tt]hesis [\d.]+\d|Figure [28])$")
 
 
 def waiting(view: ClusterView) -> OperationView:
@@ -238,9 +238,7 @@ def test_a_command_waits_for_its_commit_and_its_session_first() -> None:
         cluster.partition(["S1", "S2"])
         ask_s1(cluster, wait_ms=100)
         sentence = why_pending(cluster.view, waiting(cluster.view))
-        assert sentence == Mentions(
-            f"S1 … {what} … index 2 … committed … applied … S1 commits entry 2"
-        )
+        assert sentence == Mentions(f"S1 … cut off … can't commit … {what} … entry 2")
 
 
 def test_the_answer_was_lost() -> None:
@@ -249,7 +247,7 @@ def test_the_answer_was_lost() -> None:
     cluster.set_link("S1", "C1", up=False)
     ask_s1(cluster, wait_ms=120)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … applied … no answer … session … C1 retries … Thesis 6.3"
+        "C1 can't hear S1 … has taken effect … heal … §8"
     )
 
 
@@ -257,11 +255,8 @@ def test_a_read_waits_for_a_majority() -> None:
     cluster = led_by_s1()
     cluster.partition(["S1", "S2"])
     ask_s1(cluster, "GET x", wait_ms=40)
-    cut_ms = cluster.now_ms - 40
-    round_number = next(iter(cluster.view.servers["S1"].reads.values())).round
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        f"S1 … read … majority … answered … heartbeat round {round_number} … leader … 3 of 5 … "
-        f"S3, S4 and S5 … cut … S1 … {cut_ms:,.0f} ms … Thesis 6.4"
+        "S1 … cut off … S3, S4 and S5 … read … majority confirms … thesis 6.4"
     )
 
 
@@ -272,7 +267,7 @@ def test_a_read_waits_for_an_entry_of_the_leaders_own_term() -> None:
     cluster.set_link("C1", "S1", delay_ms=(0, 0))
     ask_s1(cluster, "GET x", wait_ms=5)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … reads … committed … own term 1 … thesis 6.4, step 1 … S1 commits entry 1"
+        "S1 … reads … committed … own term 1 … 2 of 3 … thesis 6.4"
     )
 
 
@@ -305,7 +300,7 @@ def test_a_client_retries_after_a_refusal() -> None:
     )
     cluster.run_for(10)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "C1 … refused … waits … retry … S1 … transferring … no … Thesis 3.10"
+        "C1 … refused … S1 … transferred … waits … retry … Thesis 3.10"
     )
     cluster.run_for(50)
     assert "The request to S" in why_pending(cluster.view, waiting(cluster.view))
@@ -316,7 +311,7 @@ def test_a_paused_leader_does_not_answer() -> None:
     cluster.pause("S1")
     ask_s1(cluster)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … received … request … paused … C1 … §8"
+        "S1 … paused … C1 … elected … §8"
     )
     cluster.resume("S1")
     cluster.run_for(100)
@@ -329,7 +324,7 @@ def test_a_paused_leader_does_not_answer_a_read() -> None:
     run_until_view(cluster, lambda view: bool(view.servers["S1"].reads))
     cluster.pause("S1")
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … paused … S1 … read … majority … answered … heartbeat"
+        "S1 … paused … C1 … elected … §8"
     )
 
 
@@ -354,8 +349,8 @@ def test_the_request_or_the_answer_was_dropped() -> None:
         cluster.submit(text, client=client, through="S1")
     cluster.run_for(100)
     view = cluster.view
-    assert why_pending(view, view.pending["C1"]) == Mentions("request … S1 … dropped … cut … C1")
-    assert why_pending(view, view.pending["C2"]) == Mentions("S1's answer … dropped … cut … C2")
+    assert why_pending(view, view.pending["C1"]) == Mentions("C1 can't send to S1 … cut … heal")
+    assert why_pending(view, view.pending["C2"]) == Mentions("C2 can't hear S1 … cut … heal")
 
 
 def test_a_stale_read_needs_no_leader() -> None:

@@ -6,6 +6,7 @@ The texts are computed from the trace. These checks read the simulated servers a
 import re
 from collections.abc import Callable, Collection, Iterator
 from functools import cache
+from itertools import combinations, product
 from typing import Any
 
 from helpers.run_history import RunHistory
@@ -148,21 +149,25 @@ class Truth:
     def is_syncing(self, name: str) -> bool:
         return self.servers[name]._sync_phase != "idle"
 
-    def links(self, name: str) -> list[Link]:
-        link = self.world.network.link
-        return [one for peer in self.servers for one in (link(name, peer), link(peer, name))]
+    def links(self, one: str, other: str) -> list[Link]:
+        return [self.world.network.link(one, other), self.world.network.link(other, one)]
 
-    def cut_since(self, *directions: tuple[str, str]) -> int:
-        return round(max(self.history.cut_ms[direction] for direction in directions))
+    def are_cut(self, side: Collection[str], other_side: Collection[str]) -> bool:
+        ends = [(one, other) for one in side for other in other_side if one != other]
+        return not any(link.up for pair in ends for link in self.links(*pair))
 
-    def are_groups(self, text: str) -> bool:
-        """Whether these are the voters that each running voter reaches, by some configuration."""
-        said = {frozenset(names(group)) for group in re.findall(r"\(.*?\)", text)}
-        reached = {name: self.reached() for name in self.running if self.about(name)}
-        choices = (frozenset(one.configuration.all_voters) for one in self.state.values())
-        return any(
-            said == {voters & reached[name] for name in voters & self.running} for voters in choices
-        )
+    def are_separated(self, text: str) -> bool:
+        groups = [names(group) for group in re.findall(r"\(.*?\)", text)]
+        ends = [pair for sides in combinations(groups, 2) for pair in product(*sides)]
+        return not any(self.carries(one, other) and self.carries(other, one) for one, other in ends)
+
+    def for_some_server(self, holds: Callable[[], object]) -> bool:
+        """Whether something holds by the configuration of any server, even one that is down."""
+        for name in self.state:
+            self.about(name)
+            if holds():
+                return True
+        return False
 
     def causes(self, voter: str) -> set[str]:
         """What was true when this voter refused the candidate that the text is about."""
@@ -206,7 +211,6 @@ STATEMENTS: dict[str, Check] = {
     # ---- leaders
     "<S> (?:leads|has won) term <N>": lambda t, s, term: t.has_role(s, LEADER, term),
     "majority (?:still )?follows it": lambda t: t.is_quorum(t.followers()),
-    "for now, but": lambda t: not t.is_quorum(t.reached()),
     r"\d,? but is paused": lambda t: t.me.id not in t.running,
     "<OF> must follow it": lambda t, of: t.needs(of) and not t.is_quorum(t.followers()),
     "(?:all . |both |the )other servers? follow": lambda t: t.others() <= t.supporters(),
@@ -215,21 +219,63 @@ STATEMENTS: dict[str, Check] = {
     "<N> of the <N> other servers": lambda t, some, total: (
         (some, total) == (len(t.others() & t.supporters()), len(t.others()))
     ),
-    r"(\d+ of \d+ old and \d+ of \d+) new": lambda t, of: pairs(of) == t.tally(t.supporters()),
+    r"(\d+ of \d+ old and \d+ of \d+) new": lambda t, of: (
+        pairs(of) == t.tally(t.supporters() if t.me.role is LEADER else t.me.votes)
+    ),
     "each need a majority": lambda t: any(t.state[s].configuration.is_joint for s in t.alive),
-    "<SS> can answer it": lambda t, ss: names(ss) == t.reached() & t.others(),
-    "it can't commit": lambda t: not t.can_commit(),
     r"<S> \(term <N>\) (can|can't) commit": lambda t, s, term, can: (
         t.has_role(s, LEADER, term) and t.can_commit() == (can == "can")
     ),
     "is transferring its leadership to <S>": lambda t, s: t.me.leader_state.transfer.target == s,
-    "There is no leader with a majority": lambda t: t.world.leader is None,
     "; <S> leads(?! term)": lambda t, s: t.about(s) and t.world.leader == s,
-    "anything that <S> sent after <N> ms": lambda t, s, ms: (
-        round(t.state[s].leader_state.quorum_heard_ms) == ms
+    "<S> still believes that it leads": lambda t, s: t.about(s) and t.me.role is LEADER,
+    "but (?:can't commit|has lost its majority|needs a majority|must not answer)": lambda t: (
+        not t.can_commit()
     ),
+    "it is cut off from <SS>": lambda t, ss: t.are_cut([t.me.id], names(ss)),
+    "<SS>, which <has> not timed out": lambda t, ss: names(ss) <= t.followers(),
+    # ---- obstacles and remedies
+    "<S>, the last leader, (is paused|has)": lambda t, s, verb: (
+        s not in t.running and (s in t.alive) == (verb == "is paused")
+    ),
+    r"<A> can't hear <S> \(cut": lambda t, a, s: not t.world.network.link(s, a).up,
+    r"<A> can't send to <S> \(cut": lambda t, a, s: not t.world.network.link(a, s).up,
+    "<C> is cut off from <SS>": lambda t, c, ss: t.are_cut([c], names(ss)),
+    "<SS> are cut off from each other": lambda t, ss: t.are_cut(names(ss), names(ss)),
+    "<SS> <is> cut off from the other servers": lambda t, ss: t.for_some_server(
+        lambda: t.are_cut(names(ss), set(t.me.configuration.all_voters) - names(ss))
+    ),
+    r"(\(S[^.]*\)) are separated by": Truth.are_separated,
+    "<A> <has> a link to <S> that loses <N>%": lambda t, a, s, loss: any(
+        link.loss == loss / 100 for link in t.links(a, s)
+    ),
+    "<N> of <N> <is> not a majority": lambda _t, some, total: 2 * some <= total,
+    "The remaining <OF>": lambda t, of: t.for_some_server(lambda: pairs(of) == t.tally(t.running)),
+    "no leader can get a majority|only a leader with a majority can": Truth.nobody_can_win,
+    "A majority is connected": lambda t: not t.nobody_can_win(),
+    "keeps retrying until a leader": lambda t: (
+        not any(t.each(t.running, lambda: t.me.role is LEADER and t.can_commit()))
+    ),
+    "<C> reaches no server that can win": lambda t, c: (
+        not any(
+            t.each(t.running, lambda: t.can_win() and all(link.up for link in t.links(c, t.me.id)))
+        )
+    ),
+    "heal the network|After Heal": lambda t: (
+        not all(
+            t.carries(a, s) and t.carries(s, a)
+            for a in (*t.servers, *t.world.clients)
+            for s in t.servers
+        )
+    ),
+    r"(?:restart|resume) (?:\w+ of )?<SS>": lambda t, ss: names(ss).isdisjoint(t.running),
     # ---- elections
-    "leave only these groups: ([^.]*)": Truth.are_groups,
+    "with <N> of the <N> votes? it needs": lambda t, some, needed: (
+        [(some, needed)] == [(votes, total // 2 + 1) for votes, total in t.tally(t.me.votes)]
+    ),
+    "<SS> can reach enough voters, but": lambda t, ss: all(
+        t.each(names(ss), lambda: t.is_quorum(t.reached()) and not t.can_win())
+    ),
     "No leader now": lambda t: all(t.state[s].role is not LEADER for s in t.alive),
     "No (?:other )?leader (?:is possible|can commit)": Truth.nobody_can_win,
     "A leader needs votes from": Truth.nobody_can_win,
@@ -242,7 +288,6 @@ STATEMENTS: dict[str, Check] = {
     "<S> is a candidate in term <N>": lambda t, s, term: t.has_role(s, CANDIDATE, term),
     r"has (\d+(?: and \d+)?) votes? (?=and needs)": lambda t, count: t.counts(count, t.me.votes),
     "(?:and|it) needs <OF>": Truth.needs,
-    "has the votes of <OF>": lambda t, of: pairs(of) == t.tally(t.me.votes),
     r"<S> is asking for pre-votes for term <N>, has (\d+(?: and \d+)?)": lambda t, s, term, count: (
         t.about(s) and term == t.me.current_term + 1 and t.counts(count, t.me.pre_votes)
     ),
@@ -269,6 +314,21 @@ STATEMENTS: dict[str, Check] = {
     ),
     "<SS> can't, ": lambda t, ss: not any(t.each(names(ss), t.can_win)),
     # ---- commits and clients
+    "<S> can't commit entry <N> while": lambda t, s, index: (
+        t.about(s, index) and s not in t.running
+    ),
+    "but can't commit [^.:]*entry <N>": lambda t, index: (
+        t.about(t.me.id, index) and t.me.commit_index < index
+    ),
+    "A majority has stored it, but": lambda t: t.is_quorum(list(filter(t.holds, t.state))),
+    "<S> has yet to hear that": lambda t, s: any(
+        t.state[s].commit_index < state.commit_index for state in t.state.values()
+    ),
+    "<S>, the leader of term <N>": lambda t, s, term: t.has_role(s, LEADER, term),
+    "The command has taken effect": lambda t: any(map(t.has_applied, t.servers)),
+    "<C> has asked <S>, which still": lambda t, c, s: (
+        s in t.world.clients[c]._tried_servers and t.about(s) and t.me.role is LEADER
+    ),
     "Entry <N> is committed, and <S> knows": lambda t, index, s: t.state[s].commit_index >= index,
     "<S> commits entry <N> once": lambda t, s, index: (
         t.about(s, index) and t.me.commit_index < index
@@ -342,22 +402,23 @@ STATEMENTS: dict[str, Check] = {
 """Each check gets the truth and the groups of its pattern."""
 
 PREDICATES: dict[str, Check] = {
-    "(?:<has>|<is>) (?:crashed|halted)": lambda t, s: s not in t.alive,
+    "(?:<has>|<is>) (?:crashed|halted|down)": lambda t, s: s not in t.alive,
     "<is> paused": lambda t, s: s in t.alive - t.running,
-    "<is> cut off": lambda t, s: not t.carries(s, t.me.id) and not t.carries(t.me.id, s),
+    "<is> cut off(?! from)": lambda t, s: t.are_cut([s], [t.me.id]),
+    "<is> cut off from <SS>": lambda t, s, ss: t.are_cut([s], names(ss)),
+    "<has> a link to <S> that is too": lambda t, s, to: not (t.carries(s, to) and t.carries(to, s)),
+    "<has> a link to <S> with a delay of up to <N>": lambda t, s, to, ms: any(
+        link.delay_ms[1] == ms for link in t.links(s, to)
+    ),
+    "<is> asking for votes": lambda t, s: s in t.asking(),
+    "<is> campaigning too": lambda t, s: s in t.asking() and t.voted_for_another(s),
+    "voted for <S>": lambda t, s, other: t.voted_for_another(s) and t.state[s].voted_for == other,
     "can't answer it": lambda t, s: not t.carries(s, t.me.id),
     "do(?:es)? not hear it": lambda t, s: not t.carries(t.me.id, s),
-    "can't hear <S>, the last leader, but can send": lambda t, s, leader: (
-        t.state[s].role is CANDIDATE
-        and t.world.network.link(s, leader).up
-        and not t.carries(leader, s)
+    "can't hear <S>, the last leader, and so started": lambda t, s, leader: (
+        t.state[s].role is CANDIDATE and not t.carries(leader, s)
     ),
     "<has> a (?:slow|lossy) link": lambda t, s: s not in t.reached(),
-    "<has> been cut off from <S> since <N>": lambda t, s, to, ms: (
-        t.cut_since((s, to), (to, s)) == ms
-    ),
-    "<has> received nothing from <S> since <N>": lambda t, s, by, ms: t.cut_since((by, s)) == ms,
-    "<has> been unable to reach <S> since <N>": lambda t, s, to, ms: t.cut_since((s, to)) == ms,
     "<has> a disk that takes <N> ms": lambda t, s, ms: t.world.disks[s].state.sync_ms == ms,
     "<is> catching up": lambda t, s: (
         s in t.running
@@ -368,24 +429,15 @@ PREDICATES: dict[str, Check] = {
         and t.state[s].can_campaign
         and any(s not in t.state[name].configuration.members for name in t.alive)
     ),
-    "<has> a link that loses <N>%": lambda t, s, loss: any(
-        one.loss == loss / 100 for one in t.links(s)
-    ),
-    "<has> a link with a delay of up to <N>": lambda t, s, ms: any(
-        one.delay_ms[1] == ms for one in t.links(s)
-    ),
     r"<has> a clock that runs at ([\d.]+)": lambda t, s, rate: t.state[s].clock_rate == float(rate),
     "refused because of a later term": lambda t, s: "later term" in t.causes(s),
     "refused after voting for another": lambda t, s: "voted" in t.causes(s),
     "refused because of a more up-to-date log": lambda t, s: "log" in t.causes(s),
     "refused after leading, hearing from": lambda t, s: "recent leader" in t.causes(s),
-    "<has> a link to <S> that": lambda t, s, to: not (t.carries(s, to) and t.carries(to, s)),
-    "still follows? it": lambda t, s: s in t.followers(),
     "asks? who would vote": lambda t, s: t.state[s].pre_votes,
     "do(?:es)? not follow it": lambda t, s: s not in t.followers(),
     "<has> a more up-to-date log": lambda t, s: s in t.ahead(),
     "<is> in a later term(?! than)": lambda t, s: s in t.later(),
-    "voted for another": Truth.voted_for_another,
     "(?:<has> not answered yet|refused (?:after|because))": lambda t, s: (
         s in t.reached() - (t.me.pre_votes or t.me.votes)
     ),
@@ -401,13 +453,15 @@ GENERAL_STATEMENTS = (
     r"(?:(?:§|[Tt]hesis |Figure )[\d.]+(?:, )?)+",
     r"Raft retries requests that get no reply\.",
     r"<C> tries the next server after a timeout\.",
+    r"<S> must delete it if that leader's entries reach it\.",
+    r"Crash a removed server, or turn on pre_vote\.",
     r"<S> may lack committed entries\.",
 )
 """Whole sentences that cite or state a rule, and so say nothing about the run."""
 
 FATES = (
     r"Entry <N> (?:of <S> )?(?:is safe|is open|is committed, though|will be overwritten).*",
-    r"Never: it conflicts with an entry that every later leader will have\.",
+    r"A majority has gone on in a later term without entry <N> of <S>\.",
 )
 """Promises about the future, which the tests of `entry_fate` check."""
 
@@ -461,7 +515,7 @@ def parts_agree(truth: Truth, text: str) -> bool:
     winners = _compile("<SS> can win").search(text)
     if winners is None:
         return True
-    loses = "<SS> (?:can't(?! hear)|counts? votes by|<is> campaigning, but)"
+    loses = "<SS> (?:can't(?! hear| send)|counts? votes by|<is> campaigning, but)"
     losers = _compile(loses).findall(text)
     if names(winners[1]) & names(" ".join(losers)):
         return False

@@ -78,7 +78,7 @@ def test_the_tour_docks_its_lab_and_plots_without_plotly(
     scroll_to_plot(page)
     page.get_by_alt_text("a line for each number").wait_for()
     lab = page.locator(".jupyterlab-sidecar")
-    shows(lab, "S4 is crashed")
+    shows(lab, "S4 is down")
     lab.get_by_role("button", name="Submit").click()  # its command has a null
     shows(lab, ", index 4")
 

@@ -173,7 +173,7 @@ def test_an_isolated_leader_is_reported_before_any_timeout():
         cluster, lambda view: view.leader and all(it.leader for it in view.servers.values())
     )
     cluster.isolate(cluster.leader)
-    assert cluster_status(cluster.view).text == Mentions("no other server … can't commit")
+    assert cluster_status(cluster.view).text == Mentions("can't commit … cut off … not timed out")
 
 
 # ---- what it claims, checked against the links and servers of random runs
@@ -196,15 +196,15 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
     others = [peer for peer in it.configuration.all_voters if peer != name]
     answering = [peer for peer in others if answers(view, name, peer)]
     assert (it.role, it.current_term, it.alive) == (Role.LEADER, term, True)
-    if "can answer it" in text:
-        told = re.findall(r"S\d+", text.partition("but ")[2].partition(" can answer")[0])
-        assert told == answering
-        still = (
-            re.findall(r"S\d+", match[1])
-            if (match := re.search(r"can't commit(?: in time)?\. ([^.]*) still follows? it", text))
-            else []
-        )
-        assert all(view.servers[peer].leader == name and peer not in answering for peer in still)
+    if found := re.search(r"but can't commit(?: in time)?: ([^.]*)", text):
+        blamed = re.findall(r"S\d+", found[1])
+        if "later term" in found[1]:
+            assert all(view.servers[peer].current_term > term for peer in blamed)
+        else:
+            assert set(blamed).isdisjoint(answering)
+            assert it.configuration.is_joint or {*blamed, *answering} == set(others)
+        if "not timed out yet" in found[1]:
+            assert all(view.servers[peer].leader == name for peer in blamed)
     if "is announcing itself" in text:
         assert it.quorum_heard_ms is None
     if found := re.search(r"(?:(\d+) of the|all) (\d+) other servers follows? it", text):

@@ -14,6 +14,7 @@ from helpers.seeds import seeds
 from helpers.store_names import servers_named
 
 from raftcore import Cluster, Config, Rules
+from raftcore.explain.connectivity import can_commit
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from widgets.figures.panels import PanelFigure
@@ -23,7 +24,6 @@ from widgets.models.shapes import Box, Picture, Space, Text
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
 from widgets.play.pane import without_fates
-from widgets.text.cluster_status import can_commit
 from widgets.views.log.log_layout import FAINT_PERCENT, LogLayout
 from widgets.views.log.log_lines import log_lines
 from widgets.views.log.logs import extent

@@ -81,7 +81,8 @@ def test_an_unsent_operation_waits_for_the_one_before_it(cluster: Cluster) -> No
 
     explanation = why_pending(cluster.view, second)
     assert first.command in explanation
-    assert why_pending(cluster.view, first) in explanation
+    cause = why_pending(cluster.view, first).partition(". ")[0]
+    assert cause in explanation
     with pytest.raises(ClientNotFound):
         why_pending(earlier_view, second)
 

@@ -175,7 +175,7 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     ).first
     entry.click()
     expect(answer(notebook)).to_contain_text(
-        re.compile(r"not committed\?.*3 of 5 servers have stored it.*cut off.* §5\.3"),
+        re.compile(r"not committed\?.*cut off.*can't commit.*stored it.* §5\.3"),
         timeout=LIMIT_MS,
     )
     asked, answered = entry.bounding_box(), answer(notebook).bounding_box()
@@ -196,7 +196,7 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     )
     button(notebook, "why-leader").click()
     expect(answer(notebook)).to_contain_text(
-        "A leader needs votes from 3 of 5, but S1, S2 and S3 have crashed. §5.2", timeout=LIMIT_MS
+        "S1, S2 and S3 have crashed. The remaining 2 of 5 are not a majority.", timeout=LIMIT_MS
     )
 
 

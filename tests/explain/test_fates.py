@@ -73,7 +73,7 @@ def test_every_entry_of_figure_7_has_a_fate() -> None:
         "sssssxx",
         "sssxxxxxxxx",
     ]
-    assert why_not_committed(view, 4, "S7") == Mentions("Never … overwritten")
+    assert why_not_committed(view, 4, "S7") == Mentions("later term … will be overwritten")
     assert why_not_committed(view, 1, "S7") == Mentions("Entry 1 is safe")
 
 
@@ -165,7 +165,7 @@ def leader_crashed_after_commit() -> Cluster:
 def test_why_says_that_a_committed_entry_survives_its_leader() -> None:
     view = leader_crashed_after_commit().view
     assert entry_fate(view, "S2", 2) is Fate.COMMITTED
-    assert why_not_committed(view, 2, "S2") == Mentions("Entry 2 is committed … can win … §5.4.1")
+    assert why_not_committed(view, 2, "S2") == Mentions("Entry 2 is committed … next leader will restore … §5.4.1")
 
 
 def test_why_gives_the_reason_for_each_server() -> None:

@@ -305,6 +305,7 @@ def asked(
             *view.servers.values(),
             messages=view.messages,
             held_ms=view.held_ms,
+            last_elected=view.last_elected,
             pending={"C1": operation},
         ),
         operation,

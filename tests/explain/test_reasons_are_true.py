@@ -76,6 +76,10 @@ class Findings:
                 self._note(cluster, "can_win", is_kept, str(promised))
                 promised.clear()
 
+    def ask_about_entry(self, cluster: Cluster, index: int, server: str) -> None:
+        text = why_not_committed(cluster.view, index, server)
+        self._check(cluster, Truth(cluster, self.history), text)
+
     def _check(self, cluster: Cluster, truth: Truth, text: str) -> None:
         for kind, is_true in verdicts(truth, text):
             self._note(cluster, kind, is_true, text)
@@ -195,10 +199,43 @@ def check_missed_changes(findings: Findings, seeds: range) -> None:
             findings.watch(cluster, 400)
 
 
+def check_rare_waits(findings: Findings) -> None:
+    """Stage what random faults seldom cause: lost answers, and partitions of several servers."""
+    with findings.run(3, 0, Config()) as (cluster, leader):
+        cluster.set_link(leader, "C1", up=False)
+        cluster.submit("SET x 2", through=leader)
+        findings.watch(cluster, 100)
+        cluster.heal()
+        findings.watch(cluster, 500)
+        cluster.set_link(leader, "C1", loss=0.99)
+        cluster.submit("GET x", through=leader)
+        findings.watch(cluster, 200)
+        cluster.partition(["C1"], cluster.server_ids)
+        cluster.crash(leader)
+        findings.watch(cluster, 500)
+    with findings.run(3, 0, Config()) as (cluster, leader):
+        down, voter = cluster.followers
+        cluster.crash(down)
+        cluster.set_link(voter, leader, up=False)
+        write = cluster.submit("SET x 2", through=leader)
+        cluster.run_for(2_000)
+        cluster.heal()
+        write.result()
+        index = cluster.servers[leader].commit_index
+        findings.ask_about_entry(cluster, index, voter)
+        cluster.restart(down)
+        cluster.run_until_converged()
+        findings.ask_about_entry(cluster, index, leader)
+    with findings.run(5, 0, Config()) as (cluster, leader):
+        cluster.partition(["S1", "S2"], ["S3", "S4"], ["S5"])
+        findings.watch(cluster, 100)
+
+
 @pytest.mark.slow
 def test_each_kind_of_reason_occurs_and_is_true() -> None:
     findings = check_runs(range(RUNS))
     check_missed_changes(findings, range(RUNS // 3))
+    check_rare_waits(findings)
     with findings.run(3, 0, Config()) as (cluster, leader):
         cluster.set_link(leader, cluster.followers[0], up=False)
         findings.watch(cluster, 500)

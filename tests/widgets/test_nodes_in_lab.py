@@ -189,7 +189,7 @@ def test_what_a_node_does_not_report_is_unknown():
     assert re.search(r"S1 .*not report.* matchIndex .* S2", texts)
     waiting = why_no_leader(Cluster(size=3, node=Silent).view)
     assert re.search(r"S1, S2 and S3 .*not report.* timer", waiting)
-    assert re.search(r"S1 .*not committed entry 3.* not report", texts)
+    assert re.search(r"S1 .*has not committed entry 3", texts)
     assert not re.search(
         "timer runs out|timers of [^:]* run out|No running server can become", texts
     )

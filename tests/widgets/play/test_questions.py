@@ -33,7 +33,7 @@ def test_the_answer_about_an_entry_stays_until_it_is_closed(split: Cluster):
         player = Player.of(split)
         handle_command(player, {"type": "AskAboutEntry", "server": leader, "index": index})
         assert player.why.question == Mentions(f"entry {index} … {leader} … not committed")
-        assert player.why.answer == Mentions("once … 3 of 5 … stored")
+        assert player.why.answer == Mentions("cut off … can't commit … stored")
         split.heal()
         split.run_for(500)
         assert player.why.answer == Mentions(f"{index} is committed … {leader} knows … §5.3"), (
@@ -51,8 +51,8 @@ def test_leaders_operations_and_refusals_are_explained(split: Cluster):
     with Lab(split, playing=False) as lab:
         player = Player.of(split)
         for command, words in (
-            ({"type": "AskAboutLeader"}, "leader"),
-            ({"type": "AskAboutClient", "client": "C1"}, "has the command in its log"),
+            ({"type": "AskAboutLeader"}, "lost its majority"),
+            ({"type": "AskAboutClient", "client": "C1"}, "can't commit the command"),
             ({"type": "AskAboutEvent", "position": denied}, "was cut"),
         ):
             handle_command(player, command)

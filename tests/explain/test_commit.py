@@ -26,7 +26,7 @@ def test_an_entry_in_a_minority_is_not_committed() -> None:
     assert sentence == Mentions(
         "S1 and S2 … cut off … 2 of 5 … can't commit entry 2 … only S1 and S2 … heal … §5.3"
     )
-    assert why_not_committed(cluster.view, 2, "S2") == sentence.replace("S1", "S2", 1)
+    assert why_not_committed(cluster.view, 2, "S2") == sentence
 
 
 def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:
@@ -250,7 +250,7 @@ def test_a_restarting_sole_server_does_not_know_its_commit_index() -> None:
     restarted = next(at for at, event in enumerate(cluster.trace) if isinstance(event, Restarted))
     view = cluster.trace.view_after(restarted + 1)
     assert not view.configuration.members, "its configuration follows in the next event"
-    assert why_not_committed(view, 2) == Mentions("Entry 2 is committed … commitIndex … lost")
+    assert why_not_committed(view, 2) == Mentions("Entry 2 is committed … commitIndex … crash")
 
 
 def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed() -> None:

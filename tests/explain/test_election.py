@@ -152,7 +152,6 @@ def test_a_vote_is_not_split_while_a_candidate_can_still_win() -> None:
         "S1 … term 1 … 1 vote … 3 of 4 … S3 and S4 … not answered … S2 … campaigning"
     )
     cluster.run_for(40)
-    refused = "refused … leader or starting … thesis 4.2.3"
     assert why_no_leader(cluster.view) == Mentions(
         "S1 … term 1 … 1 vote … 3 of 4 … S2, S3 and S4 refused … starting … thesis 4.2.3"
     )

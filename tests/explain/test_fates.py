@@ -74,7 +74,7 @@ def test_every_entry_of_figure_7_has_a_fate() -> None:
         "sssxxxxxxxx",
     ]
     assert why_not_committed(view, 4, "S7") == Mentions("later term … will be overwritten")
-    assert why_not_committed(view, 1, "S7") == Mentions("Entry 1 is safe")
+    assert why_not_committed(view, 1, "S7") == Mentions("Entry 1 … is safe")
 
 
 def test_a_given_entry_on_a_majority_can_be_open() -> None:

@@ -73,8 +73,8 @@ def test_every_entry_of_figure_7_has_a_fate() -> None:
         "sssssxx",
         "sssxxxxxxxx",
     ]
-    assert why_not_committed(view, 4, "S7") == Mentions("Never … overwritten")
-    assert why_not_committed(view, 1, "S7") == Mentions("Entry 1 is safe")
+    assert why_not_committed(view, 4, "S7") == Mentions("later term … will be overwritten")
+    assert why_not_committed(view, 1, "S7") == Mentions("Entry 1 … is safe")
 
 
 def test_a_given_entry_on_a_majority_can_be_open() -> None:
@@ -166,7 +166,7 @@ def test_why_says_that_a_committed_entry_survives_its_leader() -> None:
     view = leader_crashed_after_commit().view
     assert entry_fate(view, "S2", 2) is Fate.COMMITTED
     assert why_not_committed(view, 2, "S2") == Mentions(
-        "Entry 2 is committed … crash … can win … §5.4.1"
+        "Entry 2 is committed … next leader will restore … §5.4.1"
     )
 
 

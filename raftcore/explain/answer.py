@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from raftcore.explain.connectivity import (
     clause,
     clauses_by_server,
+    in_time_suffix,
     join_clauses,
     majority_needed,
     why_stopped,
@@ -93,6 +94,8 @@ def cause_text(view: ClusterView, diagnosis: Diagnosis) -> str:
     delays = [obstacle for obstacle in diagnosis.obstacles if obstacle.kind in _PREDICATES]
     if delays:
         sentences.append(f"{join_clauses(_clauses(view, delays))}.")
+    if Obstacle(Kind.LOSSY_NETWORK) in diagnosis.obstacles:
+        sentences.insert(0, f"The network loses {100 * view.config.loss:g}% of all messages.")
     if Obstacle(Kind.ELECTION_TIMING) in diagnosis.obstacles:
         sentences.append(timing_problem(view.config))
     if Obstacle(Kind.REGION_TIMING) in diagnosis.obstacles:
@@ -111,6 +114,12 @@ def _faults_text(view: ClusterView, diagnosis: Diagnosis) -> str:
     if side := diagnosis.minority:
         text = f"{_minority_clause(view, side)}, and {_too_few(view, side)}."
         return f"{text} Also, {join_clauses(clauses)}." if stops else text
+    # A client's link gets a sentence of its own, since it has no bearing on a majority.
+    client_links = [link for link in links if link.address not in view.servers]
+    if client_links:
+        obstacles = [obstacle for obstacle in diagnosis.obstacles if obstacle not in client_links]
+        servers_text = _faults_text(view, replace(diagnosis, obstacles=obstacles))
+        return join_sentences(servers_text, f"{join_clauses(_link_clauses(view, client_links))}.")
     clauses += _link_clauses(view, links)
     if not clauses:
         return ""
@@ -120,7 +129,9 @@ def _faults_text(view: ClusterView, diagnosis: Diagnosis) -> str:
         return f"{text}."
     other_voters = set(configuration.all_voters).difference(stop.address for stop in stops)
     if links or configuration.is_joint or is_quorum(configuration, other_voters):
-        return f"{text}, so no leader can get a majority ({majority_needed(configuration)})."
+        in_time = in_time_suffix(view, view.servers.values())
+        quorum = majority_needed(configuration)
+        return f"{text}, so no leader can get a majority ({quorum}){in_time}."
     if not other_voters:
         return f"{text}."
     return f"{text}. The remaining {_too_few(view, other_voters)}."

@@ -17,6 +17,9 @@ from raftcore.vocabulary.regions import distance_ms
 USUAL_SYNC_MS = 10.0
 """A disk that syncs within this time is never called slow."""
 
+HIGH_LOSS = 0.1
+"""If the whole network loses a smaller share of its messages, that is not named as a cause."""
+
 
 def find_delays(view: ClusterView, wait: Wait, leader: ServerView | None) -> list[Obstacle]:
     """What slows down this leader's part in a wait or, without a leader, the election."""
@@ -34,13 +37,15 @@ def find_delays(view: ClusterView, wait: Wait, leader: ServerView | None) -> lis
 
 
 def unfit_settings(view: ClusterView, is_election: bool) -> list[Obstacle]:
-    """The obstacle that the timers are, if they don't fit the network."""
+    """The setting that holds up every wait: timers that don't fit the network, or a high loss."""
     if longer_timers(view.config):
         return [Obstacle(Kind.REGION_TIMING)]
     # Another Raft may ignore check_quorum, so don't blame that setting.
     config = replace(view.config, check_quorum=False) if view.has_nodes else view.config
     if is_election and view.reports_roles and timing_problem(config):
         return [Obstacle(Kind.ELECTION_TIMING)]
+    if config.loss >= HIGH_LOSS:
+        return [Obstacle(Kind.LOSSY_NETWORK)]
     return []
 
 
@@ -119,7 +124,7 @@ def _poor_link(view: ClusterView, name: Address, peers: Collection[ServerId]) ->
             link = view.links.get(direction)
             if link is None or not link.carries:
                 continue
-            if link.loss:
+            if link.loss > view.config.loss:
                 return Obstacle(Kind.LOSSY_LINK, name, peer, link.loss)
             delay_ms = distance_ms(view.config, *direction) + link.delay_ms[1]
             if link.delay_ms[1] > usual_ms and _is_slow(view, delay_ms, usual_ms):

@@ -15,6 +15,7 @@ from raftcore._support.persistent_map import Map
 from raftcore.explain.connectivity import (
     can_commit,
     connected_groups,
+    leaders_by_term,
     may_campaign,
     missing_voters,
     reachable_voters,
@@ -22,6 +23,7 @@ from raftcore.explain.connectivity import (
 from raftcore.explain.delays import find_delays, unfit_settings
 from raftcore.explain.obstacles import (
     Kind,
+    Need,
     Obstacle,
     Wait,
     is_connected,
@@ -72,6 +74,11 @@ class Diagnosis(Struct, frozen=True):
 
 def diagnose(view: ClusterView, wait: Wait) -> Diagnosis:
     """Find what holds up a wait at this moment."""
+    if wait.need is Need.NOTHING and not wait.servers:  # Any server would do, but none is running.
+        names = view.configuration.members
+        stops = [Obstacle(Kind.STOPPED, name) for name in names]
+        repairs = [Repair((name,), not _reaches_all(view, name, wait.parties)) for name in names]
+        return Diagnosis(Outlook.NO_MAJORITY, stops, repairs=repairs)
     leaders = list(wait.servers) or _working_leaders(view)
     if not leaders and not view.uses("is_quorum"):  # It is unknown who could be elected.
         return Diagnosis(Outlook.PROGRESS, unfit_settings(view, is_election=True))
@@ -106,8 +113,23 @@ def majority_obstacles(view: ClusterView, leader: ServerView) -> list[Obstacle]:
     return obstacles_to(view, leader, missing_voters(leader.configuration, reachable_names))
 
 
+def heartbeats_prevent_election(view: ClusterView) -> bool:
+    """Whether a leader can't hear some voters, but keeps resetting all timers (thesis 6.2)."""
+    if not view.cut_ms or view.config.check_quorum or view.has_nodes:
+        return False
+    leader = view.latest_leader
+    if leader is None or leader.paused:
+        return False
+    voters = leader.configuration.all_voters
+    for name in voters:
+        link = view.links.get((leader.id, name), view.config.healthy_link)
+        if not link.up or link.loss or view.servers[name].current_term > leader.current_term:
+            return False
+    return any((name, leader.id) in view.cut_ms for name in voters)
+
+
 def _working_leaders(view: ClusterView) -> list[ServerId]:
-    leaders = sorted(view.leaders, key=lambda leader: -leader.current_term)
+    leaders = leaders_by_term(view)
     if view.uses("is_quorum"):
         return [leader.id for leader in leaders if can_commit(view, leader)]
     return [leader.id for leader in leaders if not leader.paused]
@@ -115,6 +137,8 @@ def _working_leaders(view: ClusterView) -> list[ServerId]:
 
 def _supporters(view: ClusterView, server: ServerView) -> set[ServerId]:
     """The voters that would follow a server or vote for it (§5.4.1), if they all were running."""
+    if server.role is not LEADER and heartbeats_prevent_election(view):
+        return set()
     compares_logs = view.reports_logs and view.uses("answer_request_vote")
     names = set()
     for name in server.configuration.all_voters:
@@ -242,9 +266,11 @@ def _smallest_restarts(
         winners = [server for server in winners if _is_unchallenged(view, server)] or winners
         return bool(winners) and all(_reaches_all(view, server.id, parties) for server in winners)
 
+    wiped_names = {name for name in stopped_names if view.servers[name].wiped}
     for count in range(len(stopped_names) + 1):
         if restarts := list(filter(is_enough, combinations(stopped_names, count))):
-            return restarts
+            # A wiped server has forgotten its votes and entries, so it is the last resort.
+            return [names for names in restarts if wiped_names.isdisjoint(names)] or restarts
     return []
 
 

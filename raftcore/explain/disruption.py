@@ -4,7 +4,6 @@ from raftcore.explain.connectivity import (
     has_enough_support,
     is_running,
     reachable_voters,
-    somebody_can_win,
 )
 from raftcore.explain.eligible_leaders import has_disruptive_server
 from raftcore.explain.obstacles import Kind, Obstacle
@@ -22,7 +21,8 @@ def disruptive_servers(view: ClusterView) -> list[ServerId]:
     members = view.configuration.members
     outsiders = [server for server in view.servers.values() if server.id not in members]
     names = [server.id for server in outsiders if _disrupts(view, server)]
-    return names if names and somebody_can_win(view) else []
+    can_elect = any(has_enough_support(view, server) for server in view.servers.values())
+    return names if can_elect else []
 
 
 def disconnected_candidates(view: ClusterView) -> list[Obstacle]:

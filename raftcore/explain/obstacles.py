@@ -45,6 +45,7 @@ class Kind(Enum):
     SLOW_DISK = auto()
     SLOW_LINK = auto()
     LOSSY_LINK = auto()
+    LOSSY_NETWORK = auto()
     WRONG_CLOCK = auto()
     CATCH_UP = auto()
     BANDWIDTH = auto()

@@ -66,13 +66,18 @@ def _restarts_text(view: ClusterView, restarts: list[tuple[ServerId, ...]]) -> s
     """Offer a choice among equally large sets of servers if that is simple, or else name one."""
     count = len(restarts[0])
     names = sorted({name for servers in restarts for name in servers})
-    if count < len(names) and len(restarts) == comb(len(names), count):
+    is_free_choice = count < len(names) and len(restarts) == comb(len(names), count)
+    if is_free_choice and not _halted_count(view, names):
         verbs = " or ".join(sorted({_start_verb(view.servers[name]) for name in names}))
         return f"{verbs} {'one' if count == 1 else count} of {join_with_and(names)}"
     names_by_verb: dict[str, list[ServerId]] = {}
-    for name in restarts[0]:
+    for name in min(restarts, key=lambda servers: _halted_count(view, servers)):
         names_by_verb.setdefault(_start_verb(view.servers[name]), []).append(name)
     return " and ".join(f"{verb} {join_with_and(names)}" for verb, names in names_by_verb.items())
+
+
+def _halted_count(view: ClusterView, names: Sequence[ServerId]) -> int:
+    return sum(bool(view.servers[name].halted) for name in names)
 
 
 def _start_verb(server: ServerView) -> str:

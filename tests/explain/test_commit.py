@@ -26,7 +26,9 @@ def test_an_entry_in_a_minority_is_not_committed() -> None:
     assert sentence == Mentions(
         "S1 and S2 … cut off … 2 of 5 … can't commit entry 2 … only S1 and S2 … heal … §5.3"
     )
-    assert why_not_committed(cluster.view, 2, "S2") == sentence
+    assert why_not_committed(cluster.view, 2, "S2") == sentence.replace(
+        "S1 can learn", "S2 can learn"
+    )
 
 
 def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:

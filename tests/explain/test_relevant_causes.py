@@ -1,9 +1,11 @@
 """An answer or an error names what a wait depends on, once, and nothing else."""
 
 import pytest
+from helpers.mentions import Mentions
 
-from raftcore import FIGURE_2, Cluster, ConditionNotReached, Rules, UnknownOutcomeError
+from raftcore import FIGURE_2, Cluster, ConditionNotReached, Config, Rules, UnknownOutcomeError
 from raftcore.checks import why_not_committed, why_pending
+from raftcore.staging import led_by_s1
 
 
 def test_a_wait_for_convergence_names_a_halted_member() -> None:
@@ -74,3 +76,64 @@ def test_without_a_no_op_an_old_entry_waits_for_the_next_write() -> None:
     assert "next write" in text
     assert "not synced" not in text
     assert "not stored" not in text
+
+
+def test_an_entry_that_the_next_leader_commits_is_not_said_to_need_a_repair() -> None:
+    cluster = led_by_s1(3, Config(client_sessions=False))
+    operation = cluster.submit("SET x 1", through="S1")
+    cluster.run_until(lambda: cluster.view.servers["S2"].synced_index == 2)
+    cluster.isolate("S1")
+    text = why_not_committed(cluster.view, 2, "S1")
+    assert text == Mentions("S1 … cut off … safe … S1 … learn … heal")
+    assert operation.result()
+
+
+@pytest.mark.parametrize("check_quorum", [False, True])
+def test_an_election_is_promised_only_if_the_heartbeats_will_stop(check_quorum: bool) -> None:
+    cluster = led_by_s1(3, Config(check_quorum=check_quorum))
+    for name in ("S2", "S3"):
+        cluster.set_link(name, "S1", up=False)
+    operation = cluster.submit("SET x 1")
+    text = why_pending(cluster.view, operation)
+    cluster.run_for(3_000)
+    assert ("heal" in text) == bool(cluster.view.pending) == (not check_quorum)
+
+
+def test_the_loss_of_the_whole_network_is_named() -> None:
+    cluster = Cluster(size=3, loss=0.6)
+    operation = cluster.submit("SET x 1")
+    assert "60%" in why_pending(cluster.view, operation)
+
+
+def test_one_restart_is_enough_for_a_stale_read() -> None:
+    cluster = led_by_s1(3, Config(reads="stale"))
+    cluster.crash("S1", "S2", "S3")
+    operation = cluster.submit("GET x")
+    assert why_pending(cluster.view, operation) == Mentions("restart one")
+
+
+def test_a_wiped_server_is_the_last_resort() -> None:
+    cluster = led_by_s1(3, Config())
+    cluster.crash("S2", "S3")
+    cluster.wipe("S2")
+    operation = cluster.submit("SET x 1")
+    assert why_pending(cluster.view, operation) == Mentions("restart S3")
+
+
+def test_a_halt_does_not_hide_a_crash_that_also_prevents_convergence() -> None:
+    cluster = led_by_s1(3, Config())
+    cluster.set_disk("S3", sync_fails=True)
+    cluster.crash("S2")
+    cluster.submit("SET x 1")
+    cluster.run_for(200)
+    with pytest.raises(ConditionNotReached) as caught:
+        cluster.run_until_converged(100)
+    assert str(caught.value) == Mentions("S3 … halted … S2 … crashed … restart S2")
+
+
+def test_the_link_of_a_client_is_not_a_reason_for_a_missing_majority() -> None:
+    cluster = led_by_s1(3, Config())
+    cluster.crash("S1", "S2")
+    cluster.cut("C1", "S3")
+    operation = cluster.submit("SET x 1")
+    assert why_pending(cluster.view, operation) == Mentions("crashed … majority … C1 … cut … S3")

@@ -314,9 +314,7 @@ STATEMENTS: dict[str, Check] = {
     ),
     "<SS> can't, ": lambda t, ss: not any(t.each(names(ss), t.can_win)),
     # ---- commits and clients
-    "<S> can't commit entry <N> while": lambda t, s, index: (
-        t.about(s, index) and s not in t.running
-    ),
+    "<S> can't commit entry <N>": lambda t, s, index: t.about(s, index) and s not in t.running,
     "but can't commit [^.:]*entry <N>": lambda t, index: (
         t.about(t.me.id, index) and t.me.commit_index < index
     ),
@@ -335,6 +333,16 @@ STATEMENTS: dict[str, Check] = {
     ),
     "together with entry <N>": lambda t, index: (
         t.about(t.me.id, index) and t.me.log.term_at(index) == t.me.current_term
+    ),
+    "can get a majority without <SS>": lambda t, ss: t.is_quorum(set(t.servers) - names(ss)),
+    "<S> can learn the outcome once": lambda t, s: (
+        not t.about(s) or not t.can_commit() or t.later()
+    ),
+    "heartbeats still arrive": lambda t: any(
+        t.each(
+            t.running,
+            lambda: t.me.role is LEADER and all(t.carries(t.me.id, s) for s in t.others()),
+        )
     ),
     "once it knows that <OF>": Truth.needs,
     # a paused server learns of its own sync only when it resumes

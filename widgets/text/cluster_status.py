@@ -15,8 +15,10 @@ from raftcore.explain.connectivity import (
     clause,
     faulty_links_text,
     has_poor_links,
+    in_time_suffix,
     is_running,
     join_clauses,
+    leaders_by_term,
     reachable_voters,
 )
 from raftcore.explain.diagnosis import majority_obstacles, possible_leaders
@@ -55,7 +57,7 @@ class ClusterStatus(Struct, frozen=True):
 
 
 def cluster_status(view: ClusterView) -> ClusterStatus:
-    leaders = sorted(view.leaders, key=lambda server: -server.current_term)
+    leaders = leaders_by_term(view)
     if not view.uses("is_quorum"):
         claims = [f"{leader.id} leads term {leader.current_term}." for leader in leaders]
         return ClusterStatus(" ".join(claims) or "No leader now.", unclear=not leaders)
@@ -114,17 +116,12 @@ def why_no_quorum(view: ClusterView) -> str:
         for name in running_voters
     ):
         return f"{faulty_links_text(view)} leave no connected majority"
-    return "each server that reaches a majority has an outdated log"
+    return "no server can get the votes of a majority"
 
 
 def _is_possible_text(view: ClusterView) -> str:
     """The predicate after "No leader". Over slow or lossy links, one may still be elected."""
     return "can commit in time" if has_poor_links(view, view.servers.values()) else "is possible"
-
-
-def _in_time_suffix(view: ClusterView, leader: ServerView) -> str:
-    """The words " in time" if the leader has a slow or lossy link, and otherwise ""."""
-    return " in time" if has_poor_links(view, [leader]) else ""
 
 
 def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
@@ -149,7 +146,7 @@ def rivals_text(
         ability = (
             "can commit"
             if leader in able_leaders
-            else f"can't commit{_in_time_suffix(view, leader)}"
+            else f"can't commit{in_time_suffix(view, [leader])}"
         )
         clauses.append(f"{leader.id} (term {leader.current_term}) {ability}")
     leaders_text = ", ".join(clauses)
@@ -200,7 +197,7 @@ def _followers_text(view: ClusterView, leader: ServerView, followers: set[Server
         return ALL_FOLLOW_TEXTS.get(
             len(other_voters), f"all {len(other_voters)} other servers follow it"
         )
-    in_time = _in_time_suffix(view, leader)
+    in_time = in_time_suffix(view, [leader])
     if leader.configuration.is_joint:
         old, new = quorums(leader.configuration, {leader.id, *followers})
         return f"{tally([old])} old and {tally([new])} new voters support it{in_time}"
@@ -215,7 +212,7 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
     """A sentence on why a leader can't commit, and on who may replace it."""
     opening = (
         f"{leader.id} leads term {leader.current_term}, "
-        f"but can't commit{_in_time_suffix(view, leader)}"
+        f"but can't commit{in_time_suffix(view, [leader])}"
     )
     obstacles = majority_obstacles(view, leader)
     if not obstacles:
@@ -223,14 +220,14 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
         names = [name for name in voters if view.servers[name].current_term > leader.current_term]
         return f"{opening}: {clause(names, 'is in a later term')}."
     cut_names = [obstacle.address for obstacle in obstacles if is_cut_both_ways(view, obstacle)]
-    other_obstacles = [obstacle for obstacle in obstacles if obstacle.address not in cut_names]
-    clauses = _obstacle_clauses(view, other_obstacles)
-    if cut_names:
-        clauses.append(f"it is cut off from {join_with_and(cut_names)}")
-    text = f"{opening}: {join_clauses(clauses)}"
+    are_all_cut = len(cut_names) == len(obstacles)
+    if are_all_cut:
+        text = f"{opening}: it is cut off from {join_with_and(cut_names)}"
+    else:
+        text = f"{opening}: {join_clauses(_obstacle_clauses(view, obstacles))}"
     if viable_candidates(view):
         return f"{text}. {election_text(view)}"
-    if not other_obstacles and view.reports_roles and view.followers_of(leader) >= set(cut_names):
+    if are_all_cut and view.reports_roles and view.followers_of(leader) >= set(cut_names):
         verb = "has" if len(cut_names) == 1 else "have"
         return f"{text}, which {verb} not timed out yet."
     return f"{text}."

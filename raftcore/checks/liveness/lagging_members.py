@@ -65,7 +65,9 @@ def describe_halts(view: ClusterView) -> str:
     ]
     if not sentences:
         return ""
-    return join_sentences(*sentences, "Repair and restart a halted server, or remove it")
+    if _settled_leader(view) is None:  # Something else holds the cluster up too.
+        sentences.append(describe_lag(view))
+    return "\n".join(sentences)
 
 
 def describe_lag(view: ClusterView) -> str:

@@ -110,7 +110,7 @@ def _faults_text(view: ClusterView, diagnosis: Diagnosis) -> str:
     clauses = _clauses(view, stops)
     is_leader_stopped = [stop.address for stop in stops] == [view.last_elected]
     if diagnosis.outlook is Outlook.ELECTION and is_leader_stopped:
-        clauses = [f"{view.last_elected}, the last leader, {predicate(view, stops[0])}"]
+        clauses = [f"{view.last_elected}, the last leader, {_predicate(view, stops[0])}"]
     if side := diagnosis.minority:
         text = f"{_minority_clause(view, side)}, and {_too_few(view, side)}."
         return f"{text} Also, {join_clauses(clauses)}." if stops else text
@@ -156,7 +156,7 @@ def _too_few(view: ClusterView, addresses: Iterable[Address]) -> str:
 def _clauses(view: ClusterView, obstacles: Iterable[Obstacle]) -> list[str]:
     subjects: dict[str, list[Address]] = {}
     for obstacle in obstacles:
-        subjects.setdefault(predicate(view, obstacle), []).append(obstacle.address)
+        subjects.setdefault(_predicate(view, obstacle), []).append(obstacle.address)
     return [clause(names, text) for text, names in subjects.items()]
 
 
@@ -171,7 +171,15 @@ def _link_clauses(view: ClusterView, links: list[Obstacle]) -> list[str]:
         sides = join_with_and(f"({' '.join(group)})" for group in groups)
         return [f"{sides} are separated by {problems} links"]
     clauses = [_cuts_text(cuts)] if cuts else []
-    return clauses + _clauses(view, [link for link in links if link not in cuts])
+    # One-way cuts are named from their senders, so that those to one server share a clause.
+    other_links = [_from_sender(view, link) for link in links if link not in cuts]
+    return clauses + _clauses(view, other_links)
+
+
+def _from_sender(view: ClusterView, link: Obstacle) -> Obstacle:
+    if (link.peer, link.address) in view.cut_ms:
+        return Obstacle(link.kind, link.peer, link.address)
+    return link
 
 
 def _cuts_text(cuts: Sequence[Obstacle]) -> str:
@@ -190,7 +198,7 @@ def is_cut_both_ways(view: ClusterView, link: Obstacle) -> bool:
     return (link.address, link.peer) in view.cut_ms and (link.peer, link.address) in view.cut_ms
 
 
-def predicate(view: ClusterView, obstacle: Obstacle) -> str:
+def _predicate(view: ClusterView, obstacle: Obstacle) -> str:
     """The obstacle of a server or a client, as a phrase to follow its name."""
     if obstacle.kind is Kind.STOPPED:
         return why_stopped(view.servers[obstacle.address])
@@ -209,8 +217,6 @@ def _link_predicate(view: ClusterView, obstacle: Obstacle) -> str:
     peer = obstacle.peer
     if is_cut_both_ways(view, obstacle):
         return f"is cut off from {peer}"
-    if (peer, name) in view.cut_ms:
-        return f"can't hear {peer} (cut link)"
     if (name, peer) in view.cut_ms:
         return f"can't send to {peer} (cut link)"
     config = view.config

@@ -39,7 +39,7 @@ def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:
     cluster.set_link("S5", "S1", up=False)
     ask_s1(cluster, wait_ms=40)
     assert why_not_committed(cluster.view, 2) == Mentions(
-        "S2 … crashed … S3 … paused … S1 can't send to S4 … S1 can't hear S5"
+        "S2 … crashed … S3 … paused … S1 can't send to S4 … S5 can't send to S1"
     )
 
 

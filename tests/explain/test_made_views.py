@@ -185,7 +185,7 @@ def test_cut_link_keeps_a_follower_from_learning_of_a_commit() -> None:
         cut_ms={("S1", "S2"): 700.0},
     )
     assert why_not_committed(view, 1, "S2") == Mentions(
-        "S2 can't hear S1 … cut … committed … heal … §5.3"
+        "S1 can't send to S2 … cut … committed … heal … §5.3"
     )
 
 

@@ -247,7 +247,7 @@ def test_the_answer_was_lost() -> None:
     cluster.set_link("S1", "C1", up=False)
     ask_s1(cluster, wait_ms=120)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "C1 can't hear S1 … has taken effect … heal … §8"
+        "S1 can't send to C1 … has taken effect … heal … §8"
     )
 
 
@@ -350,7 +350,7 @@ def test_the_request_or_the_answer_was_dropped() -> None:
     cluster.run_for(100)
     view = cluster.view
     assert why_pending(view, view.pending["C1"]) == Mentions("C1 can't send to S1 … cut … heal")
-    assert why_pending(view, view.pending["C2"]) == Mentions("C2 can't hear S1 … cut … heal")
+    assert why_pending(view, view.pending["C2"]) == Mentions("S1 can't send to C2 … cut … heal")
 
 
 def test_a_stale_read_needs_no_leader() -> None:

@@ -137,3 +137,11 @@ def test_the_link_of_a_client_is_not_a_reason_for_a_missing_majority() -> None:
     cluster.cut("C1", "S3")
     operation = cluster.submit("SET x 1")
     assert why_pending(cluster.view, operation) == Mentions("crashed … majority … C1 … cut … S3")
+
+
+def test_an_old_commit_is_told_from_a_server_that_knows_it() -> None:
+    cluster = led_by_s1(3, Config())
+    cluster.crash("S1", "S2")
+    text = why_not_committed(cluster.view, 1)
+    assert text == Mentions("committed … S3")
+    assert "S1" not in text

@@ -238,8 +238,7 @@ STATEMENTS: dict[str, Check] = {
     "<S>, the last leader, (is paused|has)": lambda t, s, verb: (
         s not in t.running and (s in t.alive) == (verb == "is paused")
     ),
-    r"<A> can't hear <S> \(cut": lambda t, a, s: not t.world.network.link(s, a).up,
-    r"<A> can't send to <S> \(cut": lambda t, a, s: not t.world.network.link(a, s).up,
+    r"<A> can't send to <A> \(cut": lambda t, a, s: not t.world.network.link(a, s).up,
     "<C> is cut off from <SS>": lambda t, c, ss: t.are_cut([c], names(ss)),
     "<SS> are cut off from each other": lambda t, ss: t.are_cut(names(ss), names(ss)),
     "<SS> <is> cut off from the other servers": lambda t, ss: t.for_some_server(

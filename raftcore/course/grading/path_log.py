@@ -12,7 +12,12 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from raftcore.consensus.state import NodeState
-from raftcore.course.grading.path_values import PROGRESS_FIELDS, state_fields, value_text
+from raftcore.course.grading.path_values import (
+    PROGRESS_FIELDS,
+    error_text,
+    state_fields,
+    value_text,
+)
 
 
 class Line(NamedTuple):
@@ -57,6 +62,8 @@ class PathLog:
         self._running: list[_RunningStatement] = []
         self._me: NodeState | None = None
         self._fields: dict[str, str] = {}
+        self._errors: dict[ast.AST, Exception] = {}
+        """The last error that was noted for each statement."""
 
     def watch(self, argument: object) -> None:
         """Follow the changes of the first argument that is a server's state."""
@@ -75,6 +82,9 @@ class PathLog:
             yield
             if isinstance(node, ast.For | ast.While) and not statement.pass_count:
                 self.note(line, "the loop did not run")
+        except Exception as error:
+            self._note_error(node, line, error)
+            raise
         finally:
             self._note_changes()
             self._running.remove(statement)
@@ -96,6 +106,12 @@ class PathLog:
 
     def _passes(self) -> tuple[LoopPass, ...]:
         return tuple(statement.loop_pass for statement in self._running if statement.loop_pass)
+
+    def _note_error(self, node: ast.stmt, line: Line, error: Exception) -> None:
+        """Note an error at the innermost statement of each function that it passes through."""
+        if not any(self._errors.get(part) is error for part in ast.walk(node)):
+            self._errors[node] = error
+            self.note(line, f"raised {error_text(error)}")
 
     def _note_changes(self) -> None:
         if self._me is None or not self._running:

@@ -58,6 +58,18 @@ def value_text(value: Any, depth: int = 0) -> str:
     return ""
 
 
+def error_text(error: Exception) -> str:
+    """The error's type, and its message if that is plain data. It runs no `__str__` of a user.
+
+    >>> error_text(TypeError("not callable")), error_text(KeyError(3)), error_text(ValueError())
+    ('TypeError: not callable', 'KeyError: 3', 'ValueError')
+    """
+    name = type(error).__name__
+    argument = error.args[0] if len(error.args) == 1 else ""
+    message = argument if type(argument) is str else value_text(argument)
+    return f"{name}: {message}" if message else name
+
+
 def _collection_text(collection: Any, depth: int) -> str:
     items = [value_text(item, depth) or "…" for item in collection]
     if isinstance(collection, list):

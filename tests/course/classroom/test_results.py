@@ -70,6 +70,14 @@ def test_a_students_folder_has_nothing_of_others_and_no_remarks() -> None:
     assert "/home/teacher" not in Path("feedback/eve/index.html").read_text(encoding="utf-8")
 
 
+@pytest.mark.usefixtures("book")
+@pytest.mark.parametrize("page", ["grades.html", "feedback/ada/index.html"])
+def test_a_page_formats_a_listing_as_a_notebook_does(page: str) -> None:
+    grade = without_the_first_criterion("ada").grade
+    assert grade.path_html() in grade._repr_html_()
+    assert grade.path_html() in Path(page).read_text(encoding="utf-8")
+
+
 def test_a_zero_is_listed_for_code_but_not_for_a_wrong_answer(book: Gradebook) -> None:
     code = Outcome(TASK.no_points("It always refuses."), "01.py", {"01.py": "code"})
     answer = Outcome(answer_grade(QUESTION, 0, ""), "answer.json")

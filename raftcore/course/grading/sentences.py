@@ -12,6 +12,7 @@ from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.user_code.comparison import is_same
 from raftcore.user_code.difference_text import difference_text
 from raftcore.user_code.effects import Effects
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.wording import join_with_and
 
 
@@ -47,16 +48,28 @@ def reason_of(criterion: Criterion, call: RecordedCall) -> str:
 
 
 class InWords(Formatter):
-    """Writes groups of servers as words.
+    """Writes groups of servers as words. The format "quorum" says what a configuration needs.
 
     >>> InWords().format("a majority of {}, as {} says", [("S1", "S2"), ("S2", "S3")], None)
-    'a majority of S1 and S2, and one of S2 and S3, as nobody says'
+    'a majority of S1 and S2, and a majority of S2 and S3, as nobody says'
+    >>> InWords().format("{:quorum}", Configuration(voters=("S1", "S2", "S3")))
+    'a majority of S1, S2 and S3'
     """
 
     def format_field(self, value: Any, format_spec: str) -> str:
+        if format_spec == "quorum":
+            return _quorum_text(value)
         if isinstance(value, AbstractSet):
             value = sorted(value) or None  # the order of a set differs between processes
         if isinstance(value, list | tuple):
             groups = [value] if all(isinstance(group, str) for group in value) else value
-            return ", and one of ".join(map(join_with_and, groups))
+            return ", and a majority of ".join(map(join_with_and, groups))
         return "nobody" if value is None else str(super().format_field(value, format_spec))
+
+
+def _quorum_text(configuration: Configuration) -> str:
+    majorities = [f"a majority of {join_with_and(group)}" for group in configuration.voter_groups]
+    text = ", and ".join(majorities)
+    if configuration.is_joint:
+        return f"two majorities while the membership is changing: {text}"
+    return text

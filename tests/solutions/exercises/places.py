@@ -120,7 +120,7 @@ PLACES = {
     "03": [
         Place(
             "me.role is CANDIDATE",
-            ["Ignore votes", "Count a"],
+            ["Change nothing", "Count a"],
             ["me.role is FOLLOWER", "me.role is LEADER"],
         ),
         Place(

@@ -97,7 +97,7 @@ EARLIER_TERM = (
     "and a majority alone does not keep a later leader from replacing them"
 )
 
-VOTERS = "an entry must be stored by a majority of {me.configuration.voter_groups}"
+VOTERS = "an entry must be stored by {me.configuration:quorum}"
 OWN_DISK = (
     "the leader counts itself only for entries on its disk, which has the log up to index "
     "{me.synced_index}"

@@ -83,7 +83,7 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
             VOTES,
         ),
         Criterion(
-            "Ignore votes after the election, and change nothing else",
+            "Change nothing but the votes",
             "only a candidate counts votes, and {me.id} is a {me.role.value}",
             "§5.2",
             1,

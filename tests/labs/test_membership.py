@@ -5,9 +5,21 @@ from helpers.drawn_views import draw_ring
 from helpers.notebooks import cluster_of, experiment
 from helpers.student import Student
 
+from raftcore import FIGURE_2, Cluster
 from raftcore.cluster.cluster import run_until_view
+from raftcore.trace.view import ClusterView
+from widgets.play.frame import Frame
+from widgets.views.log.log_grid import LogGrid
 
 LAB = "08_membership.ipynb"
+
+
+def places_in_ring(view: ClusterView) -> dict[str, str]:
+    return {server["id"]: server["place"] for server in draw_ring(view)["servers"]}
+
+
+def places_in_logs(view: ClusterView) -> dict[str, str]:
+    return {row["id"]: row["place"] for row in LogGrid().view_state(Frame(view=view))["servers"]}
 
 
 def test_a_new_server_stays_a_learner_until_the_student_goes_on():
@@ -81,6 +93,19 @@ def test_either_majority_shows_two_leaders_of_one_term(side: str):
     assert sorted(leader in old_majority for leader in student.leaders) == [False, True]
     assert len(set(student.leaders.values())) == 1
     assert not any(server["lacks_majority"] for server in draw_ring(student.view)["servers"])
+    assert places_in_logs(student.view) == places_in_ring(student.view)
+
+
+def test_the_ring_and_the_logs_agree_about_a_removed_candidate():
+    cluster = Cluster(size=4, seed=2, config=FIGURE_2)
+    cluster.client("C1").set("x", 1)
+    cluster.isolate("S3")
+    cluster.remove_server("S3")
+    cluster.run_for(1_000)
+    assert cluster.leader
+    cluster.crash(cluster.leader)
+    assert places_in_logs(cluster.view) == places_in_ring(cluster.view)
+    assert places_in_ring(cluster.view)["S3"] == "outsider"
 
 
 def test_a_removed_server_disturbs_only_without_protection(capsys):

@@ -96,6 +96,16 @@ def _supporters(view: ClusterView, leader: ServerView) -> set[ServerId]:
     return followers | voters.intersection(reachable_voters(view, leader, leader.configuration))
 
 
+def shown_configuration(view: ClusterView) -> Configuration:
+    """The configuration by which all views label a server as a voter, a learner or not a member.
+
+    Servers can disagree about it. The latest leader decides, since the views show its quorums and
+    its followers' progress.
+    """
+    leader = view.latest_leader
+    return leader.configuration if leader else view.configuration
+
+
 def current_quorums(view: ClusterView) -> CurrentQuorums:
     """The groups of voters that matter now.
 

@@ -41,7 +41,7 @@ from widgets.play.message_meaning import is_reply
 from widgets.text.cluster_status import chances
 from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.messages import message_text
-from widgets.text.quorums import current_quorums
+from widgets.text.quorums import shown_configuration
 from widgets.views.base import View
 from widgets.views.ring.clients import client_states
 from widgets.views.ring.ring_svg import ring_svg
@@ -168,7 +168,7 @@ class Ring(View):
 
 def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> ClusterState:
     """The ring without messages. `syncing` names the servers with an unfinished disk sync."""
-    configuration = current_quorums(view).configuration
+    configuration = shown_configuration(view)
     config = view.config
     return {
         "healthy_delay_ms": list(config.delay_ms),

@@ -17,7 +17,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.regions import region_of
 from widgets.palette import term_colour, term_tint
 from widgets.text.cluster_status import chances, lacks_majority
-from widgets.text.quorums import current_quorums
+from widgets.text.quorums import current_quorums, shown_configuration
 from widgets.views.ring.servers import groups_of, place, seeks_pre_votes, sides
 from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, stroke, text
 
@@ -49,10 +49,11 @@ def ring_svg(view: ClusterView) -> str:
             lines.append(half_link(link, healthy_link, seats[source], seats[target]))
     flights = message_marks(view, seats, borders)
     configuration, verb, groups = current_quorums(view)
+    membership = shown_configuration(view)
     is_mixed = len({server.node for server in view.servers.values()}) > 1
     can_win = chances(view)
     discs = [
-        disc(view, server, seats[server.id], configuration, is_mixed, can_win.get(server.id))
+        disc(view, server, seats[server.id], membership, is_mixed, can_win.get(server.id))
         for server in view.servers.values()
     ]
     tags = [region_tag(region_of(view.config, name), seat) for name, seat in seats.items()]

@@ -18,6 +18,7 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Call, Get, KeyCommand
 from widgets.models.log_search import first_conflict, holds
+from widgets.text.quorums import shown_configuration
 
 RECENT_ENTRIES = 100
 """How far back a log is searched for writes, so that the cost of a frame is bounded."""
@@ -148,7 +149,7 @@ class StoreKeys:
         key_by_diverged_server = self._choose_reference(view)
         self.standings = _standings(view, self._all_diverged_servers(view, key_by_diverged_server))
         self.groups = self._sorted_groups(view)
-        members = view.configuration.members
+        members = shown_configuration(view).members
         self.outsiders = [name for name in self.servers_in("behind") if name not in members]
         urgent_keys = chain(
             key_by_diverged_server.values(), self.recent[:1], self._keys_of_stale_stores()
@@ -299,7 +300,7 @@ def _standings(view: ClusterView, diverged_servers: set[ServerId]) -> dict[Serve
 
 def _is_stale(view: ClusterView, server: ServerView) -> bool:
     """Whether a store that is behind lags by more than replication usually does."""
-    if server.id not in view.configuration.members:  # it is not meant to catch up
+    if server.id not in shown_configuration(view).members:  # it is not meant to catch up
         return False
     leader = view.latest_leader
     if leader and (leader.id, server.id) in view.cut_ms:

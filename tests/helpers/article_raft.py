@@ -22,6 +22,8 @@ MISREADS_REPLIES = {
     "rn.acknowledge(peer, args.PrevLogIndex+len(args.Entries))": (
         "rn.acknowledge(peer, rn.lastIndex())"
     ),
+}
+REPLIES_WITH_OLD_TERM = {
     "reply.Term = rn.currentTerm\n\tif !isCurrent {": "\n\tif !isCurrent {",
     "reply *AppendEntriesReply) {": "reply *AppendEntriesReply) { reply.Term = rn.currentTerm",
 }

@@ -125,8 +125,10 @@ def test_the_articles_harmful_mistakes_are_caught(tmp_path, mistake, scenario: s
 @with_go
 def test_the_articles_other_mistakes_change_no_outcome(tmp_path):
     """docs/use/article_names.md says why."""
-    both = mistakes.CLEARS_ITS_VOTE | mistakes.LOWERS_COMMIT_INDEX
-    node = MitRaft(changed_article(tmp_path, both))
+    changes = (
+        mistakes.CLEARS_ITS_VOTE | mistakes.LOWERS_COMMIT_INDEX | mistakes.REPLIES_WITH_OLD_TERM
+    )
+    node = MitRaft(changed_article(tmp_path, changes))
     assert failures(node, "overtaken-messages") == []
 
 

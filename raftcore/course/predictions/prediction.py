@@ -90,8 +90,9 @@ class Prediction:
         self.at_ms = cluster.now_ms
         self.view = cluster.view
         self.run = self.cluster.fork()
-        note = prepare(self.run, self.question.answer) if self.seed is None else ""
         try:
+            prepare_in_time = limited(prepare, ANSWER_LIMIT_S, "the question")
+            notes = prepare_in_time(self.run, self.question.answer) if self.seed is None else []
             answer_in_time = limited(self.question.answer, ANSWER_LIMIT_S, "the question")
             self.answer = answer_in_time(self.run)
         except UnsuitableRun:
@@ -102,8 +103,9 @@ class Prediction:
             raise ControlError(
                 "this question does not fit the run: what it asks about does not happen"
             ) from None
-        if note:
-            self.answer = replace(self.answer, facts=f"{self.answer.facts} {note}".strip())
+        if notes:
+            facts = "\n".join([self.answer.facts, *notes]).strip()
+            self.answer = replace(self.answer, facts=facts)
         self.given = None
 
     @property

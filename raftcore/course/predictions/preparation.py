@@ -22,10 +22,19 @@ from raftcore.course.predictions.bank import (
     snapshots,
     timing,
 )
-from raftcore.course.predictions.situations import require, running, running_groups
+from raftcore.course.predictions.races import race_text
+from raftcore.course.predictions.situations import (
+    campaigning,
+    require,
+    require_no_leader,
+    running,
+    running_groups,
+)
 from raftcore.explain.eligible_leaders import with_actual_delays
 from raftcore.explain.timing import timeouts_differ, timing_problem
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.wording import join_with_and
 
 HEARTBEAT_BYTES = 40
 """Roughly the size of an AppendEntries without entries."""
@@ -50,16 +59,21 @@ class Obstacle(Flag):
     FAULTY_DISKS = auto()
     SLOW_DISKS = auto()
     ONE_VOTER = auto()
-    NON_VOTERS = auto()
+    NON_MEMBERS = auto()
+    ELECTION = auto()
     MEMBERSHIP_CHANGE = auto()
     TRANSFER = auto()
     # `prepare` removes these two, instead of refusing the cluster.
     WORKLOAD = auto()
     LAST_MESSAGES = auto()
+    # `prepare` tells the student about these three.
+    OLD_LEADER = auto()
+    NON_VOTERS = auto()
+    RACE = auto()
 
 
 # What interferes with a question that reads the state, watches the run, counts a majority, relies
-# on timely messages, or expects the leader to stay.
+# on timely messages, expects the leader to stay, or states the election timers.
 STATE = Obstacle.OTHER_RAFT
 RUN = STATE | Obstacle.CUSTOM_RULES | Obstacle.FUTURE_FAULTS
 QUORUM = RUN | Obstacle.MEMBERSHIP_CHANGE | Obstacle.FAULTY_DISKS
@@ -72,25 +86,26 @@ TIMELY = (
     | Obstacle.CLOCKS
 )
 STEADY = QUORUM | TIMELY | Obstacle.TRANSFER
+TIMERS = RUN | Obstacle.OLD_LEADER | Obstacle.LAST_MESSAGES
 
 OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
-    elections.next_candidates: RUN,
-    elections.next_election: RUN | Obstacle.ONE_VOTER | Obstacle.LAST_MESSAGES,
-    elections.votes_needed: QUORUM,
-    elections.winner_of_term: QUORUM,
+    elections.next_candidates: TIMERS | Obstacle.RACE | Obstacle.ELECTION,
+    elections.next_election: TIMERS | Obstacle.ELECTION | Obstacle.ONE_VOTER,
+    elections.votes_needed: QUORUM | Obstacle.NON_VOTERS,
+    elections.winner_of_term: QUORUM | Obstacle.NON_VOTERS,
     elections.free_votes: STATE | Obstacle.NON_VOTERS,
-    replication.copies_needed: QUORUM,
+    replication.copies_needed: QUORUM | Obstacle.NON_VOTERS,
     replication.crashes_left: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.NON_VOTERS,
     replication.is_answered: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.NON_VOTERS,
     replication.who_knows: RUN,
     replication.fate_of_a_command: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.ONE_VOTER,
     replication.last_write: RUN | Obstacle.WORKLOAD,
-    replication.losers: STEADY | Obstacle.CUTS | Obstacle.NON_VOTERS,
+    replication.losers: STEADY | Obstacle.LAST_MESSAGES | Obstacle.CUTS | Obstacle.NON_MEMBERS,
     replication.after_old_message: RUN | Obstacle.WORKLOAD,
-    failover.next_leader: RUN,
-    failover.next_term: RUN,
-    failover.outage: RUN | Obstacle.ONE_VOTER,
-    failover.newest_entry: RUN,
+    failover.next_leader: TIMERS | Obstacle.RACE,
+    failover.next_term: TIMERS | Obstacle.RACE,
+    failover.outage: TIMERS | Obstacle.RACE | Obstacle.ELECTION | Obstacle.ONE_VOTER,
+    failover.newest_entry: TIMERS | Obstacle.RACE,
     failover.after_restart: QUORUM | Obstacle.CUTS,
     failover.accepting: RUN | Obstacle.PAUSES | Obstacle.TRANSFER,
     partitions.working_group: (
@@ -100,19 +115,23 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
     partitions.command_for_old_leader: STEADY | Obstacle.PARTIAL_CUTS | Obstacle.NON_VOTERS,
     partitions.removed_entries: STEADY | Obstacle.WORKLOAD,
     partitions.leader_after_healing: RUN,
-    partitions.late_commitment: STEADY,
+    partitions.late_commitment: STEADY | Obstacle.PARTIAL_CUTS | Obstacle.NON_VOTERS,
     partitions.disruption: STEADY,
     partitions.one_way_partition: STEADY,
     safety.possible_leaders: QUORUM | Obstacle.LAST_MESSAGES,
-    safety.voters: QUORUM | Obstacle.ONE_VOTER,
-    safety.lasting_entries: QUORUM | Obstacle.NON_VOTERS,
-    safety.figure_8: QUORUM | Obstacle.NON_VOTERS,
+    safety.voters: QUORUM
+    | Obstacle.LAST_MESSAGES
+    | Obstacle.ELECTION
+    | Obstacle.NON_VOTERS
+    | Obstacle.ONE_VOTER,
+    safety.lasting_entries: QUORUM | Obstacle.LAST_MESSAGES | Obstacle.NON_VOTERS,
+    safety.figure_8: QUORUM | Obstacle.LAST_MESSAGES | Obstacle.NON_VOTERS,
     safety.unmatched_log: STATE,
     persistence.persistent_state: RUN | Obstacle.FAULTY_DISKS | Obstacle.ONE_VOTER,
     persistence.volatile_commit_index: RUN | Obstacle.FAULTY_DISKS,
     persistence.synced_entries: STATE | Obstacle.FAULTY_DISKS,
     persistence.slow_disk: STEADY | Obstacle.CUTS | Obstacle.LINK_DELAYS | Obstacle.NON_VOTERS,
-    persistence.lost_by_disks: TIMELY | Obstacle.CUTS | Obstacle.CRASHES | Obstacle.NON_VOTERS,
+    persistence.lost_by_disks: TIMELY | Obstacle.CUTS | Obstacle.CRASHES | Obstacle.NON_MEMBERS,
     persistence.follower_steps: QUORUM | Obstacle.WORKLOAD,
     snapshots.entries_or_snapshot: RUN | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.WORKLOAD,
     snapshots.entries_left: STATE,
@@ -120,7 +139,11 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
     snapshots.keys_in_snapshot: STATE,
     snapshots.empty_log_wins: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.LAST_MESSAGES,
     membership.new_majority: QUORUM,
-    membership.one_more_server: QUORUM | Obstacle.CUTS | Obstacle.CRASHES | Obstacle.PAUSES,
+    membership.one_more_server: QUORUM
+    | Obstacle.NON_VOTERS
+    | Obstacle.CUTS
+    | Obstacle.CRASHES
+    | Obstacle.PAUSES,
     membership.completes: TIMELY | Obstacle.CUTS | Obstacle.FAULTY_DISKS,
     membership.new_configuration: STATE,
     membership.removed_leader: RUN,
@@ -139,13 +162,16 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
         | Obstacle.WORKLOAD
     ),
     recorded_runs.messages_of_command: (
-        STEADY | Obstacle.CUTS | Obstacle.NON_VOTERS | Obstacle.WORKLOAD
+        STEADY | Obstacle.CUTS | Obstacle.NON_MEMBERS | Obstacle.WORKLOAD
     ),
-    recorded_runs.idle_messages: QUORUM | Obstacle.CLOCKS | Obstacle.NON_VOTERS | Obstacle.WORKLOAD,
+    recorded_runs.idle_messages: QUORUM
+    | Obstacle.CLOCKS
+    | Obstacle.NON_MEMBERS
+    | Obstacle.WORKLOAD,
     recorded_runs.rows_in_log: (
-        QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.NON_VOTERS | Obstacle.WORKLOAD
+        QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.NON_MEMBERS | Obstacle.WORKLOAD
     ),
-    recorded_runs.rows_in_elections: RUN,
+    recorded_runs.rows_in_elections: TIMERS | Obstacle.RACE,
     timing.best_timeout: RUN | Obstacle.REGIONS,
     timing.wide_area: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.LINK_DELAYS,
     timing.lost_heartbeats: (
@@ -161,25 +187,54 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
 """Questions that are not listed take any cluster as it is."""
 
 
-def prepare(run: Cluster, answer: Callable[[Cluster], Answer]) -> str:
+def prepare(run: Cluster, answer: Callable[[Cluster], Answer]) -> list[str]:
     """Make a fork suitable for a question, or raise UnsuitableRun.
 
-    Returns a sentence that tells the student what was changed, or "".
+    Returns what the student must know in addition to the question's own facts.
     """
     obstacles = OBSTACLES.get(answer)
     if obstacles is None:
-        return ""
+        return []
     findings = _run_findings(run) | _network_findings(run.view) | _server_findings(run.view)
     for obstacle, (is_present, description) in findings.items():
         if obstacle in obstacles:
             require(not is_present, f"a cluster without {description}")
+    notes = []
     if Obstacle.WORKLOAD in obstacles and run.view.workload:
         run.stop_workload()
-        return "The workload stops now."
+        notes.append("The workload stops now.")
     if Obstacle.LAST_MESSAGES in obstacles and _has_last_messages(run.view):
-        run_until_view(run, lambda view: not _has_last_messages(view))
-        return "What a server sent before it crashed still arrives."
-    return ""
+        notes.append(_deliver_last_messages(run))
+    non_voters = [name for name in run.server_ids if name not in run.view.configuration.all_voters]
+    if Obstacle.NON_VOTERS in obstacles and non_voters:
+        notes.append(f"Count only voters: leave out {join_with_and(non_voters)}.")
+    if Obstacle.OLD_LEADER in obstacles:
+        notes += [
+            f"{leader.id}'s heartbeats restart the timer of any follower in term "
+            f"{leader.current_term} that they reach."
+            for leader in run.view.leaders
+        ]
+    if Obstacle.RACE in obstacles:
+        require_no_leader(run)
+        notes.append(race_text(run))
+    return [note for note in notes if note]
+
+
+def _deliver_last_messages(run: Cluster) -> str:
+    """Run until the messages of crashed servers have arrived, and say what the picture lacks."""
+    initial_view = run.view
+    run_until_view(run, lambda view: not _has_last_messages(view))
+    sentences = [
+        "What a server sent before it crashed still arrives.",
+        f"The question starts after that, at {run.now_ms:,.0f} ms.",
+    ]
+    receivers: dict[Index, list[ServerId]] = {}
+    for name, server in run.view.servers.items():
+        if server.log.end != initial_view.servers[name].log.end:
+            receivers.setdefault(server.log.last_index, []).append(name)
+    for index, names in receivers.items():
+        sentences.append(f"By then, entry {index} has reached {join_with_and(names)}.")
+    return " ".join(sentences)
 
 
 def _has_last_messages(view: ClusterView) -> bool:
@@ -213,7 +268,11 @@ def _run_findings(run: Cluster) -> Findings:
             "a leadership transfer in progress",
         ),
         Obstacle.ONE_VOTER: (len(voters) == 1, "a server that is a majority by itself"),
-        Obstacle.NON_VOTERS: (len(voters) < len(view.servers), "servers that are not voters"),
+        Obstacle.NON_MEMBERS: (
+            len({*voters, *view.configuration.learners}) < len(view.servers),
+            "servers that are not members",
+        ),
+        Obstacle.ELECTION: (bool(campaigning(view)), "an election that has already started"),
     }
 
 

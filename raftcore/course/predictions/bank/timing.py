@@ -143,7 +143,8 @@ def far_apart(seed: int) -> Cluster:
 @question("Will a majority follow a leader three seconds from now?", lab=12, start=far_apart)
 def wide_area(run: Cluster) -> Answer:
     """Raft works with any timeouts, only more slowly."""
-    delay_ms = delay_range_ms(run)[1]
+    shortest_ms, delay_ms = delay_range_ms(run)
+    bound = "up to " if shortest_ms < delay_ms else ""
     timeout_ms = run.config.election_timeout_ms
     run.run_for(3_000)
     has_leader = run.leader is not None
@@ -158,13 +159,15 @@ def wide_area(run: Cluster) -> Answer:
     return yes_or_no(
         has_leader,
         not_yes=(
-            f"The votes take {2 * delay_ms:g} ms to arrive. Before that, the next timer runs out, "
-            "and the votes are for an old term."
+            f"The votes take {bound}{2 * delay_ms:g} ms to arrive. Before that, the next timer "
+            "runs out, and the votes are for an old term."
         ),
-        not_no=f"The votes take {2 * delay_ms:g} ms to arrive, and the timers run much longer.",
+        not_no=(
+            f"The votes take {bound}{2 * delay_ms:g} ms to arrive, and the timers run much longer."
+        ),
         reason=f"{reason} §5.6",
         facts=(
-            f"A message takes {delay_ms:g} ms, and the election timeouts are "
+            f"A message takes {bound}{delay_ms:g} ms, and the election timeouts are "
             f"{range_text(timeout_ms)}."
         ),
     )

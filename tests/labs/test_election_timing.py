@@ -75,6 +75,12 @@ def test_downtime_follows_the_timeout(names):
     assert mean.is_monotonic_increasing
 
 
+def test_the_shortest_timeouts_take_longer_on_a_network_as_slow_as_the_papers():
+    names = names_after(experiment(LAB, 2).replace("(1, 4)", "(4, 9)"))
+    times = [names["downtime_ms"](seed, 12, 24) for seed in range(names["TRIALS"])]
+    assert round(statistics.mean(times)) == 84
+
+
 def test_short_timeouts_replace_healthy_leaders(names):
     assert [elections for _, elections, _ in names["rows"]] == [319, 21, 1, 1, 1]
     assert names["rows"][0][2] == "100%"

@@ -65,9 +65,15 @@ def test_the_document_opens_with_the_same_ten_answers():
 
 def test_commit_latencies_of_three_and_five_servers(names):
     assert list(names["commit_ms"]) == latencies_ms(names["run"])
-    medians = names["sizes"].groupby("size")["commit_latency_ms"].median()
+    sizes = names["pd"].concat(names["tables"])
+    medians = sizes.groupby("size")["commit_latency_ms"].median()
     assert medians[3] == median(latencies_ms(names["record"](3)))
     assert medians[5] == median(names["commit_ms"]) == pytest.approx(medians[3], rel=0.1)
+
+
+def test_the_box_plot_has_a_tick_near_the_median(names):
+    """Without its own ticks, a logarithmic axis labels 30 as "3"."""
+    assert round(median(names["commit_ms"]), -1) in names["boxes"].layout.yaxis.tickvals
 
 
 def test_a_commit_waits_for_two_messages(names):

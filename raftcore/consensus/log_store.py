@@ -17,6 +17,10 @@ NO_BATCH: tuple[Index, tuple[Entry, ...]] = (-1, ())
 """The value of `LogStore._batch` while nothing is cached."""
 
 
+class LogIndexError(IndexError):
+    """An entry past the end of the log was needed. A server that has lost entries then halts."""
+
+
 @dataclass(slots=True, init=False, eq=False, repr=False)
 class LogStore:
     """The list operations of a log. Its subclass `Log` adds Raft's comparisons."""
@@ -73,9 +77,12 @@ class LogStore:
 
     def term_at(self, index: Index) -> Term:
         """The term of the entry at `index`, which must be in `base_index`..`last_index`."""
-        if index > self.base_index:
+        if index <= self.base_index:
+            return self.base_term
+        try:
             return self.entries[index - self.base_index - 1].term
-        return self.base_term
+        except IndexError:
+            raise LogIndexError(f"the log has no entry at index {index}") from None
 
     def after(self, index: Index, limit: int) -> tuple[Entry, ...]:
         """Up to `limit` entries after `index`, which must not be less than `base_index`."""

@@ -14,6 +14,7 @@ from raftcore._support.reprs import summary
 from raftcore.consensus import hooks
 from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.extensions.reads import confirm_rounds
+from raftcore.consensus.log_store import LogIndexError
 from raftcore.consensus.lost_entries import describe_loss
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, Ready, Saved, Stimulus
 from raftcore.consensus.ready_builder import ReadyBuilder
@@ -84,7 +85,7 @@ class RaftNode:
         self.state.quorum_rule = self.rules.is_quorum
         try:
             self._dispatch(stimulus)
-        except IndexError:
+        except LogIndexError:
             loss = describe_loss(self.state)
             if not loss:
                 raise

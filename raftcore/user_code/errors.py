@@ -21,6 +21,7 @@ from raftcore._support.source_lines import (
     line_of,
     user_frame,
 )
+from raftcore.consensus.log_store import LogIndexError
 from raftcore.vocabulary.errors import RuleError
 
 safe_repr = partial(short_repr, limit=200)
@@ -105,6 +106,11 @@ class ForwardedError(RuleError):
     """An error from a rule that ran in another process, which has already worded the message."""
 
 
+def error_kind(error: BaseException) -> str:
+    """The name of an exception's class. Users know the log's own error as an IndexError."""
+    return "IndexError" if isinstance(error, LogIndexError) else type(error).__name__
+
+
 def raised_error(name: str, error: BaseException, *, is_node: bool = False) -> RuleError:
     """The RuleError that replaces an exception raised by a rule, or by a node.
 
@@ -120,7 +126,7 @@ def raised_error(name: str, error: BaseException, *, is_node: bool = False) -> R
     else:
         frame = user_frame(rule_trace)
     code = frame.tb_frame.f_code
-    kind = type(error).__name__
+    kind = error_kind(error)
     text = " ".join(safe_repr(error, show=str).split())  # on one line
     description = f"raised {kind}: {text}" if text else f"raised {kind}"
     if isinstance(error, AttributeError) and text.startswith(FROZEN_ERROR_PREFIX):

@@ -18,7 +18,6 @@ from msgspec import Struct
 from msgspec.structs import fields, replace
 
 from raftcore._support.reprs import member_name
-from raftcore.consensus.lost_entries import describe_loss
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.user_code.completion import complete
@@ -41,7 +40,7 @@ from raftcore.vocabulary.basic_types import LEADER, Address, Index, Role
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.extension_messages import InstallSnapshot
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Message
+from raftcore.vocabulary.messages import AppendEntries, Message
 
 
 def guarded(rules: Rules) -> Rules:
@@ -99,15 +98,12 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         outbox = me.outbox
         events = me.events
         votes = me.votes
-        lacked_entries = _lacks_entries(me, arguments)
         writes = StateWrites(me)
         try:
             answer = rule(me, *arguments)
         except KeyboardInterrupt:
             raise
-        except BaseException as error:
-            if lacked_entries and isinstance(error, IndexError):
-                raise  # A right rule needs the missing entries too, so the server halts.
+        except BaseException as error:  # noqa: BLE001  a rule may also call sys.exit
             failure = raised_error(rule_title(name, rule), error)
         finally:
             writes.stop()
@@ -121,8 +117,6 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         write = writes.first_invalid(me, received_entries)
         if write is None:
             write = _write_to_reserved_field(me, last_applied)
-        if write and write.field == "progress" and lacked_entries:
-            raise IndexError(write.flaw)  # The log is at fault, so the server halts.
         if write:
             raise _write_error(name, rule, write)
         if me.events is not events or len(events) < event_count:
@@ -140,15 +134,6 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         return answer
 
     return checked_rule
-
-
-def _lacks_entries(me: NodeState, arguments: tuple[Any, ...]) -> bool:
-    """Whether the log ends before an index in the state or in the reply that a rule is given."""
-    match arguments:
-        case [AppendEntriesReply(term=me.current_term) as reply] if me.role is LEADER:
-            if reply.match_index > me.log.last_index:
-                return True
-    return bool(describe_loss(me))
 
 
 def _write_error(name: str, rule: Callable[..., Any], write: InvalidWrite) -> RuleError:

@@ -29,6 +29,7 @@ from raftcore.user_code.application import (
 from raftcore.user_code.client_programs import AnyPrograms, name_programs, program_title
 from raftcore.user_code.errors import rule_title
 from raftcore.user_code.guard import guarded
+from raftcore.user_code.halts import with_halts
 from raftcore.user_code.names import (
     check_place,
     import_rule,
@@ -320,7 +321,7 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         return called_through(call_unattended, self._with_supervision(self.reference))
 
     def _with_supervision(self, rules: Rules) -> Rules:
-        return with_timeout(with_timer_check(guarded(rules)), self.timeout_s)
+        return with_timeout(with_timer_check(with_halts(guarded(rules))), self.timeout_s)
 
     def with_server_limits(self, act: Callable[..., Any]) -> Callable[..., Any]:
         """Wrap `act` with the rules' timeout if the server class is custom."""

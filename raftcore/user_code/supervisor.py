@@ -10,6 +10,7 @@ from typing import Any
 
 from raftcore._support.source_lines import definition_place, is_user_code, line_of, user_frame
 from raftcore.user_code.errors import (
+    error_kind,
     hide_wrapper_frames,
     raised_error,
     safe_repr,
@@ -61,7 +62,7 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
     assert error.__traceback__
     frame = user_frame(error.__traceback__)
     code = frame.tb_frame.f_code
-    kind = type(error).__name__
+    kind = error_kind(error)
     server_class = next((title for title, rule in rules.items() if isinstance(rule, type)), None)
     is_raised_by_user = is_user_code(code.co_filename) and frame.tb_next is None
     if server_class and is_raised_by_user:

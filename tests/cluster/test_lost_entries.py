@@ -57,6 +57,11 @@ def right_answer_read(me, request):
     return reads.answer_read(me, request)
 
 
+def answer_read_from_list(me, request):
+    assert me.log.entries[me.commit_index - 1].term <= me.current_term
+    return reads.answer_read(me, request)
+
+
 def right_answer_entries(me, request):
     return replication.answer_append_entries(me, request)
 
@@ -72,7 +77,10 @@ def test_it_runs_on_while_it_needs_no_lost_entry() -> None:
     assert server.last_index < server.commit_index
 
 
-@pytest.mark.parametrize("rules", [Rules(), Rules(answer_read=right_answer_read)])
+@pytest.mark.parametrize(
+    "rules",
+    [Rules(), Rules(answer_read=right_answer_read), Rules(answer_read=answer_read_from_list)],
+)
 @pytest.mark.parametrize("use_lost_entry", [Cluster.take_snapshot, lead_and_read])
 def test_it_halts_when_it_needs_a_lost_entry_and_no_rule_is_blamed(use_lost_entry, rules) -> None:
     cluster = Cluster(size=3, seed=1, rules=rules)
@@ -150,8 +158,10 @@ def test_a_rule_that_acknowledges_an_entry_which_nobody_has_is_blamed(rules) -> 
         reply = replication.answer_append_entries(me, request)
         return replace(reply, match_index=reply.match_index + 1)
 
-    with pytest.raises(RuleError, match=r"off_by_one.*match_index 2.*index 1.*line"):
+    with pytest.raises(RuleError, match=r"off_by_one.*match_index 2.*index 1.*line") as caught:
         Cluster(size=3, rules=replace(rules, answer_append_entries=off_by_one)).run_for(1_000)
+    assert "right_handle_reply" not in str(caught.value)
+    assert caught.value.finding  # without one, the fuzzer would stop instead of reporting it
 
 
 def test_a_leader_whose_rule_only_deletes_entries_can_be_drawn(caplog) -> None:

@@ -61,6 +61,7 @@ class Obstacle(Flag):
     ONE_VOTER = auto()
     NON_MEMBERS = auto()
     ELECTION = auto()
+    PRE_VOTE = auto()
     MEMBERSHIP_CHANGE = auto()
     TRANSFER = auto()
     # `prepare` removes these two, instead of refusing the cluster.
@@ -89,7 +90,7 @@ STEADY = QUORUM | TIMELY | Obstacle.TRANSFER
 TIMERS = RUN | Obstacle.OLD_LEADER | Obstacle.LAST_MESSAGES
 
 OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
-    elections.next_candidates: TIMERS | Obstacle.RACE | Obstacle.ELECTION,
+    elections.next_candidates: TIMERS | Obstacle.RACE | Obstacle.ELECTION | Obstacle.PRE_VOTE,
     elections.next_election: TIMERS | Obstacle.ELECTION | Obstacle.ONE_VOTER,
     elections.votes_needed: QUORUM | Obstacle.NON_VOTERS,
     elections.winner_of_term: QUORUM | Obstacle.NON_VOTERS,
@@ -273,6 +274,7 @@ def _run_findings(run: Cluster) -> Findings:
             "servers that are not members",
         ),
         Obstacle.ELECTION: (bool(campaigning(view)), "an election that has already started"),
+        Obstacle.PRE_VOTE: (run.config.pre_vote, "pre-vote"),
     }
 
 

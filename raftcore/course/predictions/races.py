@@ -43,7 +43,13 @@ def race_text(run: Cluster) -> str:
                     )
     if not lines:
         return ""
-    return "\n".join(["Chance decides new timeouts, and which request arrives first:", *lines])
+    if run.config.pre_vote:
+        heading = (
+            "A timer only starts a pre-vote. Chance decides which pre-votes succeed, and when:"
+        )
+    else:
+        heading = "Chance decides new timeouts, and which request arrives first:"
+    return "\n".join([heading, *lines])
 
 
 def _order_text(arrival_ms: float, expiry_ms: float) -> str:

@@ -5,7 +5,7 @@ from contextlib import suppress
 
 import pytest
 
-from raftcore import Cluster, ControlError
+from raftcore import PRODUCTION, Cluster, ControlError
 from raftcore.course.predictions import QUESTIONS, Prediction
 from raftcore.course.predictions.answers import Answer
 
@@ -100,3 +100,14 @@ def test_a_learner_gets_messages_but_is_no_part_of_a_majority() -> None:
         cluster.crash(name)
     assert "2 of 4" in ask("is_answered", cluster).remark("yes")
     assert "not committed" in ask("command_for_old_leader", cluster).solution
+
+
+@pytest.mark.parametrize("seed", [2, 3])
+def test_with_pre_vote_a_timer_alone_makes_no_candidate(seed: int) -> None:
+    cluster = Cluster(5, seed, config=PRODUCTION)
+    cluster.client().set("x", 1)
+    assert cluster.leader is not None
+    cluster.crash(cluster.leader)
+    with pytest.raises(ControlError, match="pre-vote"):
+        ask("next_candidates", cluster)
+    assert "pre-vote" in ask("next_leader", cluster).facts

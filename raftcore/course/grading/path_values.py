@@ -5,6 +5,7 @@ from types import NoneType
 from typing import Any
 
 from raftcore.consensus.state import NodeState
+from raftcore.user_code.errors import error_kind
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -64,7 +65,7 @@ def error_text(error: Exception) -> str:
     >>> error_text(TypeError("not callable")), error_text(KeyError(3)), error_text(ValueError())
     ('TypeError: not callable', 'KeyError: 3', 'ValueError')
     """
-    name = type(error).__name__
+    name = error_kind(error)
     argument = error.args[0] if len(error.args) == 1 else ""
     message = argument if type(argument) is str else value_text(argument)
     return f"{name}: {message}" if message else name

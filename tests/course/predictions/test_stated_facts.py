@@ -52,11 +52,14 @@ def test_the_stated_times_decide_the_election(size: int, seed: int) -> None:
         assert ask("outage", cluster).is_right(timers[first] + 32)
 
 
-@pytest.mark.parametrize("seed", range(10))
-def test_no_unmentioned_rival_takes_votes(seed: int) -> None:
-    with suppress(ControlError):
-        answer = ask("voters", leader_crashed(5, seed))
-        assert answer.right == answer.options
+def test_no_unmentioned_rival_takes_votes() -> None:
+    answers = {}
+    for seed in range(10):
+        with suppress(ControlError):
+            answers[seed] = ask("voters", leader_crashed(5, seed))
+    assert len(answers) >= 5, "most crashes lead to a single candidate"
+    for seed, answer in answers.items():
+        assert answer.right == answer.options, f"seed {seed}"
 
 
 @pytest.mark.parametrize("size, seed", [(3, 1), (5, 5)])

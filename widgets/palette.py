@@ -17,6 +17,11 @@ TINT_PERCENT = int(re.findall(r"--term-tint: .* (\d+)%", STYLE)[0])
 SERVER_LINE = "#8a949e"
 """The colour of a server's commit index line. It is grey, because hues stand for terms."""
 
+MAX_LINE_LUMINANCE = 0.28
+"""A lighter line would have too little contrast on white: WCAG asks for 3:1."""
+
+GAMMA = 2.2
+
 LINE_COLOURS = (
     "#8a4fff",
     "#2e8b22",
@@ -39,6 +44,15 @@ def term_colour(term: Term) -> str:
     """
     colour: str = TERMS[(term - 1) % len(TERMS)] if term else NO_TERM
     return colour
+
+
+def term_line_colour(term: Term) -> str:
+    """The colour of a leader's line: that of its term, darkened if it would be faint on white."""
+    channels = bytes.fromhex(term_colour(term).removeprefix("#"))
+    red, green, blue = ((channel / 255) ** GAMMA for channel in channels)
+    luminance = 0.2126 * red + 0.7152 * green + 0.0722 * blue
+    factor = min(1, MAX_LINE_LUMINANCE / luminance) ** (1 / GAMMA)
+    return "#" + bytes(round(factor * channel) for channel in channels).hex()
 
 
 def term_tint(term: Term, percent: int = TINT_PERCENT) -> str:

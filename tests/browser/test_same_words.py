@@ -124,7 +124,9 @@ def test_commit_plots(page: Page, scene):
     whole_run = [text.replace(clock, "") for text in show_figure(page, figure)]
     assert words(picture) == live_words
     assert words(live_figure) == live_words
-    assert words(whole_run) == live_words - {"//", "skipped"}
+    # The note on skipped time takes the place of that on grey lines.
+    grey_note = {"grey:", "others"} if "skipped" in live_words else set()
+    assert words(whole_run) == (live_words - {"//", "skipped"}) | grey_note
     lanes = set(read(page, ".rl-lane-name, .rl-lane-index"))
     assert lanes <= set(picture) & set(live_figure) & set(whole_run)
     assert set(read(page, "#view .rl-heading > *, #view [text-anchor=middle] text")) <= set(picture)

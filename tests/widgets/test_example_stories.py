@@ -94,7 +94,7 @@ FIVE_MINUTES: Claims = {
         and m.city.split() == ["Rome"] * 5
         and m.answered == ["alice", "Paris", "Rome"]
     ),
-    "thick line": lambda m: m.commits == "6 6 6 6 6",
+    "coloured line": lambda m: m.commits == "6 6 6 6 6",
     "every committed write": lambda m: m.roles == "F4 F4 L4 F4 F4" and m.names == {"alice"},
 }
 

@@ -28,12 +28,19 @@ from widgets.figures.canvas import (
     canvas,
     plain,
 )
-from widgets.figures.commit_index import restart_rings, server_labels, server_traces, step_line
+from widgets.figures.commit_index import (
+    leader_traces,
+    restart_rings,
+    server_labels,
+    server_traces,
+    step_line,
+)
 from widgets.figures.panels import pale
 from widgets.models.series import OperationSpan, TimelineSeries, series_of
 from widgets.palette import term_colour, term_tint
 from widgets.text.labels import commit_title
 from widgets.views.commit_plot.commit_labels import labels_px
+from widgets.views.commit_plot.commit_lanes import commit_lanes, leader_lines
 from widgets.views.timeline.drawing import CLIENTS, LOOKS, Bar, Point, draw, operation_title
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}
@@ -215,14 +222,16 @@ def commit_traces(
     series: TimelineSeries, end_ms: float, leader: str | None
 ) -> Iterator[go.Scatter]:
     """Each server's commit index, in the style of the figure `commit_index`."""
-    lines = {
-        name: step_line(server.with_extremes(server.commits.steps, end_ms), end_ms)
+    steps = {
+        name: server.with_extremes(server.commits.steps, end_ms)
         for name, server in series.servers.items()
     }
+    lines = {name: step_line(steps[name], end_ms) for name in steps}
+    leaders = leader_traces(leader_lines(steps, commit_lanes(series, 0, end_ms)), (0, end_ms))
     high = max(highest_commit(series), 1)
     labels = server_labels(lines, (0, high), high / PANEL_PX)
     rings = restart_rings(lines)
-    for trace in (*server_traces(lines, lines[leader] if leader else []), rings, labels):
+    for trace in (*server_traces(lines, lines[leader] if leader else []), *leaders, rings, labels):
         yield go.Scatter(
             trace.style | trace.data, name=trace.name, yaxis="y2", showlegend=trace is rings
         )

@@ -28,6 +28,10 @@ MARKS = {"leads": "L", "down": "✕"}
 KINDS = {"link": "link fault", "fault": "fault", "cut": "partition", "down": "down"}
 """The key's words for bars of one kind whose labels differ."""
 
+BEFORE_BAR = {"leads": "elected", "down": "goes down"}
+AFTER_BAR = {"leads": "led", "down": "was down", "paused": "was paused", "cut off": "was cut off"}
+"""A label beside its bar stands at a time at which the state does not hold."""
+
 text_px = Space(width_px=0, text_px=11, lines=1).measure
 
 
@@ -175,9 +179,8 @@ def _label_short_bars(bars: list[PlacedBar], width: float) -> None:
 
 def _label_short_bar(bar: PlacedBar, free_x: float, limit: float) -> None:
     label = bar.name
-    # Beside its bar, "leads" would stand at a time in which the server did not lead.
-    label_before = "elected ▸" if label == "leads" else f"{label} ▸"
-    label_after = "◂ led" if label == "leads" else f"◂ {label}"
+    label_before = f"{BEFORE_BAR.get(label, label)} ▸"
+    label_after = f"◂ {AFTER_BAR.get(label, label)}"
     before_x = bar.left - text_px(label_before) - PADDING_PX
     mark = MARKS.get(bar.period["kind"])
     # A sliver's label would seem to belong to the bar that it follows.
@@ -242,9 +245,11 @@ def duration_text(duration_ms: float) -> str:
     return _seconds_text(duration_ms, decimals)
 
 
-def legend(skipped_ms: float, restart_indexes: Collection[Index]) -> str:
-    """What // means, and the rings of servers that have restarted with these commit indexes."""
+def legends(skipped_ms: float, *, has_restarts: bool) -> list[str]:
+    """What the colours, // and the rings mean, in wordings from longest to shortest."""
     notes = [f"// {duration_text(skipped_ms)} skipped"] if skipped_ms else []
-    if restart_indexes:
-        notes.append("○ restart" if any(restart_indexes) else "○ restart at 0")
-    return " · ".join(notes)
+    if has_restarts:
+        notes.append("○ restart")
+    colours = ["colour: leader"] if notes else ["colour: leader", "grey: others"]
+    wordings = colours + notes, notes or colours[:1], notes[:1]
+    return [" · ".join(parts) for parts in wordings]

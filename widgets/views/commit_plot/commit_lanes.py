@@ -4,7 +4,7 @@ A server's periods may overlap, as when a leader is cut off. Its bars don't: at 
 show the periods that matter most. So a renderer only has to fit a label to each bar.
 """
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
@@ -12,7 +12,7 @@ from math import inf
 from operator import itemgetter
 from typing import Literal, TypeAlias, TypedDict, get_args
 
-from raftcore.vocabulary.basic_types import ServerId, Term
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from widgets.models.series import STOPS, Step, TimelineSeries, finite_end
 from widgets.models.server_faults import ServerFault
 
@@ -57,6 +57,13 @@ class CommitLane(TypedDict):
     servers: list[ServerId]
     periods: list[LanePeriod]
     bars: list[LanePeriod]
+
+
+class LeaderLine(TypedDict):
+    """A leader's commit index in its term. If it no longer leads, the last index is None."""
+
+    term: Term
+    commits: list[tuple[float, Index | None]]
 
 
 def commit_lanes(series: TimelineSeries, from_ms: float, to_ms: float) -> list[CommitLane]:
@@ -115,6 +122,28 @@ def outage_spans(lanes: list[CommitLane]) -> list[tuple[float, float]]:
         else:
             spans.append((outage["begin_ms"], end_of(outage)))
     return spans
+
+
+def leader_lines(lines: Mapping[ServerId, list[Step]], lanes: list[CommitLane]) -> list[LeaderLine]:
+    """A line for each leadership, by term. A deposed leader has one until it steps down."""
+    leaders: list[LeaderLine] = [
+        {"term": period["term"], "commits": _steps_during(period, lines[lane["servers"][0]])}
+        for lane in lanes
+        for period in lane["periods"]
+        if period["term"] is not None
+    ]
+    return sorted(leaders, key=itemgetter("term"))
+
+
+def _steps_during(leadership: LanePeriod, steps: list[Step]) -> list[Step]:
+    begin_ms = leadership["begin_ms"]
+    end_ms = end_of(leadership)
+    first = bisect_right(steps, begin_ms, key=itemgetter(0))
+    # The message that deposes a leader may also raise its commit index, but as a follower's.
+    last = bisect_left(steps, end_ms, key=itemgetter(0))
+    start = [(begin_ms, steps[first - 1][1])] if first else []
+    gap = [(end_ms, None)] if end_ms < inf else []
+    return [*start, *steps[first:last], *gap]
 
 
 def leader_steps(lines: Mapping[ServerId, list[Step]], lanes: list[CommitLane]) -> list[Step]:

@@ -8,7 +8,7 @@ from math import inf
 
 from raftcore.trace.view import ClusterView
 from widgets.models.series import Step
-from widgets.palette import SERVER_LINE, term_tint
+from widgets.palette import SERVER_LINE, term_line_colour, term_tint
 from widgets.text.labels import commit_title
 from widgets.views.commit_plot.commit_labels import (
     DIGIT_PX,
@@ -19,7 +19,7 @@ from widgets.views.commit_plot.commit_labels import (
     end_text,
     labels_px,
     lane_name,
-    legend,
+    legends,
     place_bars,
     place_key,
     range_text,
@@ -51,6 +51,7 @@ from widgets.views.svg import (
 
 WIDTH = 520
 LEFT = 48
+LEGEND_X = 120
 TOP = 22
 LINES_PX = 170
 AXIS_PX = 24
@@ -144,8 +145,8 @@ class StaticPlot:
     def _heading(self) -> Iterator[str]:
         yield text(8, 18, commit_title(self._view.reports_logs), size=13, bold=True, anchor="start")
         skipped_ms = sum(to_ms - from_ms for from_ms, to_ms in self._time.cuts)
-        notes = legend(skipped_ms, [index for _, index in self._restarts])
-        yield text(self._right, 18, notes, size=11, fill=SOFT, anchor="end")
+        notes = legends(skipped_ms, has_restarts=bool(self._restarts))[0]
+        yield text(LEGEND_X, 18, notes, size=11, fill=SOFT, anchor="start")
 
     def _outages(self) -> Iterator[str]:
         for from_ms, to_ms in self._lines["outages"]:
@@ -202,9 +203,13 @@ class StaticPlot:
         yield text(self._right, FLOOR + 16, last_text, size=11, fill=SOFT)
 
     def _paths(self) -> Iterator[str]:
-        """The servers' lines, the leaders' dark line over them, and a ring at each restart."""
+        """The servers' lines, the leaders' coloured ones over them, and a ring at each restart."""
         lines = [(line["commits"], SERVER_LINE, 1.25) for line in self._lines["lines"]]
-        for steps, colour, width in (*lines, (self._lines["leader_line"], INK, 2)):
+        lines += [
+            (leader["commits"], term_line_colour(leader["term"]), 2.5)
+            for leader in self._lines["leader_lines"]
+        ]
+        for steps, colour, width in lines:
             paint = attributes({"fill": "none", "stroke": colour, "stroke_width": width})
             if path := self._path(steps):
                 yield f'<path d="{path}"{paint}/>'

@@ -8,22 +8,38 @@ function durationText(ms) {
   return `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)} s`;
 }
 
+// A label beside its bar stands at a time at which the state does not hold.
+/** @type {Record<string, string>} */
+const BEFORE_BAR = { leads: "elected", down: "goes down" };
+/** @type {Record<string, string>} */
+const AFTER_BAR = {
+  leads: "led",
+  down: "was down",
+  paused: "was paused",
+  "cut off": "was cut off",
+};
+
 export const COMMIT_PLOT = {
   title: "Commit index",
   /** The title if the servers do not report their commit indexes. */
   appliedTitle: "Last applied",
-  /** @param {number[]} indexes The commit indexes with which servers have restarted. */
-  restarts: (indexes) => (indexes.some(Boolean) ? "○ restart" : "○ restart at 0"),
-  skipped: (/** @type {number} */ ms) => `// ${durationText(ms)} skipped`,
+  /** @param {number} skippedMs @param {boolean} hasRestarts */
+  legends(skippedMs, hasRestarts) {
+    const notes = skippedMs ? [`// ${durationText(skippedMs)} skipped`] : [];
+    if (hasRestarts) notes.push("○ restart");
+    const colours = notes.length ? ["colour: leader"] : ["colour: leader", "grey: others"];
+    const essentials = notes.length ? notes : colours.slice(0, 1);
+    const wordings = [[...colours, ...notes], essentials, notes.slice(0, 1)];
+    return wordings.map((parts) => parts.join(" · "));
+  },
   /** @param {string} label @param {number} ms */
   withDuration: (label, ms) => [
     `${label} for ${durationText(ms)}`,
     `${label} ${durationText(ms)}`,
     label,
   ],
-  // Beside its bar, "leads" would stand at a time in which the server did not lead.
-  beforeBar: (/** @type {string} */ label) => (label === "leads" ? "elected ▸" : `${label} ▸`),
-  afterBar: (/** @type {string} */ label) => (label === "leads" ? "◂ led" : `◂ ${label}`),
+  beforeBar: (/** @type {string} */ label) => `${BEFORE_BAR[label] ?? label} ▸`,
+  afterBar: (/** @type {string} */ label) => `◂ ${AFTER_BAR[label] ?? label}`,
   /** For bars of one kind whose labels differ. @type {Record<string, string>} */
   kinds: { link: "link fault", fault: "fault", cut: "partition", down: "down" },
   /** For bars that have no room for a word, as in the ring. @type {Record<string, string>} */

@@ -91,7 +91,7 @@ test("a bar has the longest label that fits, or one that points at it, or a mark
   const bars = placeBars(periods, time, (text) => 6 * text.length);
   assert.deepEqual(
     bars.map(({ label }) => label),
-    ["down for 1.0 s", "✕", "down", "down ▸"],
+    ["down for 1.0 s", "✕", "down", "goes down ▸"],
   );
   assert.ok(bars[3].labelX + 36 < bars[3].left);
 });

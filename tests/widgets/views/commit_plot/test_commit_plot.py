@@ -14,6 +14,7 @@ from raftcore import Cluster, Config
 from widgets import CommitPlot, LivePlot, LogGrid
 from widgets.figures import commit_index, timeline
 from widgets.models.series import STEP_MS, Step
+from widgets.palette import term_line_colour
 from widgets.play.frame import Frame, LabState
 from widgets.views.commit_plot.commit_lines import BUSY_STEPS
 from widgets.views.commit_plot.commit_time import SPAN_MS, TimeAxis
@@ -294,7 +295,7 @@ def test_a_label_outside_its_bar_points_at_it():
         cluster.run_for(100)
         cluster.restart("S1")
         cluster.run_for(2_000)
-    assert "S1|◂ down|down ▸|" in picture_text(cluster)
+    assert "S1|◂ was down|goes down ▸|" in picture_text(cluster)
 
 
 def test_a_part_of_an_outage_has_no_duration():
@@ -339,3 +340,30 @@ def test_while_a_run_plays_the_plot_and_the_logs_show_the_same_moment():
             commits = {server["id"]: server["commit"] for server in logs.state["servers"]}
             assert plot.state["commits"] == commits
     assert all(commits.values())
+
+
+def test_each_leader_has_a_line_of_its_own_that_never_falls():
+    cluster = Cluster(seed=2)
+    cluster.client().set("x", 1)
+    cluster.isolate(cluster.leader)
+    cluster.run_for(1_000)
+    cluster.client("C2").set("x", 2)
+    split_ms = cluster.now_ms
+    leaders = {server.current_term: server.commit_index for server in cluster.view.leaders}
+    assert len(leaders) == 2
+    cluster.heal()
+    cluster.run_for(500)
+
+    plot = plotted(cluster)
+    lines = {line["term"]: line["commits"] for line in plot.drawing["leader_lines"]}
+    assert {term: index_at(steps, split_ms) for term, steps in lines.items()} == leaders
+    assert index_at(lines[min(leaders)], cluster.now_ms) is None
+    figures = commit_index(cluster), timeline(cluster)
+    for term, last_index in leaders.items():
+        colour = term_line_colour(term)
+        assert colour in plot.static_svg(cluster.view)
+        for figure in figures:
+            (trace,) = figure.select_traces({"line.color": colour})
+            indexes = [index for index in trace.y if index is not None]
+            assert indexes == sorted(indexes)
+            assert indexes[-1] == last_index

@@ -28,7 +28,7 @@ CHOICES_OF_LAB = """async (json) => {
     list.cutTo = () => []; // A picture does not fill its last rows with the beginning of a line.
     const lines = list.around(state.newest);
     return {
-        lines: lines.map((it) => [it.index, it.holders, it.fate, it.note, it.gap?.text ?? ""]),
+        lines: lines.map((it) => [it.index, it.holders, it.fate, it.note, it.gap ?? ""]),
         rows: state.servers.map((server) => layout.rowNotes(server)),
     };
 }"""

@@ -108,6 +108,7 @@ def test_a_docked_lab_has_15_indexes_and_4_commands_and_a_larger_one_no_fewer(no
     assert commands.count("city=Berlin") == 2
     screen.play(900)
     screen.check("once the majority has Berlin")
+    assert "retry" in notebook.locator(".rl-lab [data-column='7']").inner_text()
     assert not screen.logs_in_view()["lines"]
     screen.fork()
     screen.compare("logs")

@@ -278,7 +278,14 @@ function readLogCell(box, heads) {
 function readLogLine(line) {
   const [index, term, , gap] = [...line.children].map((part) => part.textContent);
   const [key, value, note] = [...line.children[2].children].map((part) => part.textContent);
-  return { index: Number(index), term, command: key + value, note, gap };
+  return {
+    index: Number(index),
+    term,
+    command: key + value,
+    note,
+    gap,
+    isDashed: "gap" in line.dataset,
+  };
 }
 
 /** What is in view, without scrolling. */

@@ -123,16 +123,23 @@ def _labels(row: Reading, server: ServerView, view: ClusterView) -> Iterator[str
 
 
 def _gaps(lines: list[Reading], view: ClusterView) -> Iterator[str]:
-    """Wherever the list skips indexes, and only there, it names them."""
+    """Wherever the list skips indexes, and only there, it has a dashed line and names them.
+
+    Only a conflict may take the row of that text.
+    """
     servers = view.servers.values()
+    lists_conflict = any(
+        len({it.log[line["index"]] for it in servers if line["index"] in _held(it)}) > 1
+        for line in lines
+    )
     for line, next_line in zip_longest(lines, lines[1:]):
         gap = range(line["index"] + 1, (next_line or line)["index"])
         numbers = {int(number) for number in re.findall(r"\d+", line["gap"])}
-        is_true = numbers == {*gap[:1], *gap[-1:]}
+        is_true = numbers == {*gap[:1], *gap[-1:]} or (lists_conflict and not line["gap"])
         if "no-op" in line["gap"]:
             entries = [it.log[index] for it in servers for index in gap if index in _held(it)]
             is_true = is_true and all(entry.command is None for entry in entries)
-        if not is_true:
+        if not is_true or line["isDashed"] != bool(gap):
             yield f"log: the list skips {list(gap)}, and says {line['gap']!r}"
 
 

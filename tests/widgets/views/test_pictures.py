@@ -25,7 +25,7 @@ from widgets.palette import term_tint
 from widgets.play.frame import Frame
 from widgets.play.pane import without_fates
 from widgets.views.log.log_layout import FAINT_PERCENT, LogLayout
-from widgets.views.log.log_lines import log_lines
+from widgets.views.log.log_lines import log_lines, with_retries
 from widgets.views.log.logs import extent
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
@@ -150,7 +150,9 @@ def check_list(layout: LogLayout, view: ClusterView) -> None:
         command = view.servers[line.holders[0]].log[line.index].command
         if isinstance(command, Set):
             assert f"{line.index}term{line.entry.term}SET{command.key}{command.value[:20]}" in text
-    has_all_commands = layout.has_commands or layout.listed_lines == log_lines(view, held)
+    has_all_commands = layout.has_commands or layout.listed_lines == with_retries(
+        log_lines(view, held)
+    )
     if layout.indexes:
         assert ("Notshown" not in text) == (layout.indexes == extent(view) and has_all_commands)
 

@@ -1,7 +1,8 @@
 // Chooses the lines of the list below the logs, in the same order as log_list.py.
 //
 // A list that was scrolled has consecutive indexes. At the newest entry, it prefers conflicts and
-// writes, so it may have gaps, and says what each one skips.
+// writes, so it may have gaps, and says what each one skips. Only the newest conflict may take the
+// row of that text, which leaves a dashed line.
 
 import { isBookkeeping, range } from "./log_layout.js";
 import { LOG } from "./texts.js";
@@ -29,7 +30,7 @@ export function chooseLines(logLines, anchor) {
   choice.closeGaps();
   if (earlierIndex) choice.addBeginning(earlierIndex);
   if (laterIndex) choice.addBeginning(laterIndex);
-  return choice.withGaps(choice.lines).map((line) => ({
+  return choice.withGaps().map((line) => ({
     ...line,
     isPartial: line.isPartial || choice.missingAt(line.index).length > 0,
   }));
@@ -54,7 +55,8 @@ class LineChoice {
     const conflicts = this.candidates.filter((index) => this.layout.linesAt(index).length > 1);
     for (const index of conflicts) {
       const writes = this.missingAt(index).filter(isWrite).reverse();
-      for (const line of writes) if (!this.add([line])) return;
+      for (const line of writes)
+        if (!this.add([line], { reservesGaps: index !== conflicts[0] })) return;
     }
   }
 
@@ -78,7 +80,7 @@ class LineChoice {
 
   /** Fills the remaining rows with the beginning of an index's lines. @param {number} index */
   addBeginning(index) {
-    const freeRows = this.layout.listRows - rowsOf(this.withGaps(this.lines));
+    const freeRows = this.layout.listRows - rowsOf(this.withGaps());
     // One more row becomes free if these lines close a gap.
     for (const rows of [freeRows + 1, freeRows])
       if (this.add(this.logLines.cutTo(this.missingAt(index), rows))) return;
@@ -88,12 +90,13 @@ class LineChoice {
    * Adds lines with their retries if all of them fit, and returns whether they did.
    * @param {FittedLine[]} newLines
    */
-  add(newLines) {
+  add(newLines, { reservesGaps = true } = {}) {
     const lines = [...this.lines];
     const retries = newLines.flatMap((line) => this.retryOf(line) ?? []);
     for (const line of [...newLines, ...retries]) if (!includes(lines, line)) lines.push(line);
     lines.sort((a, b) => a.index - b.index || (b.entry?.term ?? 0) - (a.entry?.term ?? 0));
-    const fits = rowsOf(this.withGaps(lines)) <= this.layout.listRows;
+    const gaps = lines.filter(({ index }, place) => lines[place + 1]?.index > index + 1);
+    const fits = rowsOf(lines) + (reservesGaps ? gaps.length : 0) <= this.layout.listRows;
     if (fits) this.lines = lines;
     return fits;
   }
@@ -117,12 +120,16 @@ class LineChoice {
     return this.logLines.wholeAt(index).filter((line) => !includes(this.lines, line));
   }
 
-  /** @param {FittedLine[]} lines @returns {FittedLine[]} */
-  withGaps(lines) {
+  /** The lines, each with the text on the gap after it. @returns {FittedLine[]} */
+  withGaps() {
+    const { lines } = this;
+    let freeRows = this.layout.listRows - rowsOf(lines);
     return lines.map((line, place) => {
       const nextIndex = lines[place + 1]?.index ?? line.index;
       if (nextIndex <= line.index + 1) return line;
-      return this.logLines.withGap(line, this.gapText(line.index + 1, nextIndex - 1));
+      if (freeRows <= 0) return { ...line, gap: "" };
+      freeRows -= 1;
+      return { ...line, gap: this.gapText(line.index + 1, nextIndex - 1), rows: line.rows + 1 };
     });
   }
 

@@ -31,7 +31,14 @@ from widgets.palette import term_tint
 from widgets.text.cluster_status import lacks_majority
 from widgets.text.commands import cell_text, checksum_suffix, line_text, server_ranges
 from widgets.text.format import clip
-from widgets.views.log.log_lines import LogLine, end_text, first_loss, log_lines, loss_note
+from widgets.views.log.log_lines import (
+    LogLine,
+    end_text,
+    first_loss,
+    log_lines,
+    loss_note,
+    with_retries,
+)
 from widgets.views.log.log_list import (
     GAP_PX,
     PADDING_PX,
@@ -146,7 +153,7 @@ class LogLayout:
                 _continuation_text(self._held_indexes.stop - 1)
             )
             self.indexes = self._fitting_indexes(candidates, cell_px, right)
-        self._lines = log_lines(self._view, self.indexes)
+        self._lines = with_retries(log_lines(self._view, self.indexes))
         self._listable_lines = [line for line in self._lines if not self._is_blank(line.entry)]
         left = self._grid_left
         widths = self._command_widths(cell_px) if self.indexes == candidates else []
@@ -261,7 +268,16 @@ class LogLayout:
 
     def _notes(self, listed_lines: list[LogLine], legend: str, top: float) -> list[Text]:
         omissions = " ".join([self._omission_note(listed_lines), *self._conflict_notes()])
-        return self._space.notes([*lost_wordings(self._view)[:1], omissions.strip(), legend], top)
+        losses = lost_wordings(self._view)[:1]
+        return self._space.notes([*losses, omissions.strip(), self._retry_note(), legend], top)
+
+    def _retry_note(self) -> str:
+        """Which cells hold retries, unless there is a list, whose notes say that."""
+        retries = [line for line in self._lines if line.is_retry]
+        if not retries or not self.has_commands:
+            return ""
+        names = [f"#{line.index} of term {_term_text(line.entry)}" for line in retries]
+        return f"{join_with_and(names)} {'is a retry' if len(names) == 1 else 'are retries'}."
 
     def _conflict_notes(self) -> Iterator[str]:
         """Where the conflicts begin that reach beyond the left edge."""

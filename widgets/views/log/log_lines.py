@@ -8,19 +8,22 @@ or it is open, which means that it can still be either committed or lost.
 from collections.abc import Iterable, Sequence
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.explain.fates import Fate, entry_fate, open_note
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import counted
 from widgets.models.log_search import first_conflict, holds
 from widgets.text.commands import server_ranges
+from widgets.text.quorums import quorums, shown_configuration, tally
 from widgets.views.log.logs import is_bookkeeping, loss_text, marked_fate, most_up_to_date
 
 SKIPPED_NOTE = "skipped as a repeat"
+RETRY = "retry"
 
 
 class LogLine(Struct, frozen=True):
@@ -29,6 +32,8 @@ class LogLine(Struct, frozen=True):
     Attributes:
         fate: The entry's fate, or None if it is ordinary (see `marked_fate`).
         note: What is special about it, or "" if it is simply committed.
+        short_notes: Ever shorter wordings of a passing note, for which a row would come and go.
+        is_retry: Whether `with_retries` has found its request in an earlier entry.
     """
 
     index: Index
@@ -36,6 +41,8 @@ class LogLine(Struct, frozen=True):
     holders: tuple[ServerId, ...]
     fate: Fate | None
     note: str
+    short_notes: tuple[str, ...]
+    is_retry: bool = False
 
 
 def log_lines(view: ClusterView, indexes: Iterable[Index]) -> list[LogLine]:
@@ -59,32 +66,56 @@ def _holder_groups(view: ClusterView, index: Index) -> list[list[ServerView]]:
 def _line(view: ClusterView, index: Index, holders: Sequence[ServerView]) -> LogLine:
     fate = marked_fate(view, holders[0], index)
     names = tuple(server.id for server in holders)
-    return LogLine(index, holders[0].log[index], names, fate, _note(view, index, holders, fate))
+    note, *short_notes = _note_wordings(view, index, holders, fate)
+    return LogLine(index, holders[0].log[index], names, fate, note, tuple(short_notes))
 
 
-def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: Fate | None) -> str:
+def _note_wordings(
+    view: ClusterView, index: Index, holders: Sequence[ServerView], fate: Fate | None
+) -> list[str]:
     if fate is Fate.SKIPPED:
-        return SKIPPED_NOTE
+        return [SKIPPED_NOTE]
     if fate:
         names = server_ranges(server.id for server in holders)
-        return f"{names}: {_fate_note(view, index, holders, fate)}"
+        return [f"{names}: {_fate_note(view, index, holders, fate)}"]
     if any(server.known_committed >= index for server in holders):
-        return ""
+        return [""]
     if entry_fate(view, holders[0].id, index) is Fate.COMMITTED:
-        return ""
+        return [""]
+    return _replication_wordings(view, index, holders)
+
+
+def _replication_wordings(
+    view: ClusterView, index: Index, holders: Sequence[ServerView]
+) -> list[str]:
+    """How many voters have an uncommitted entry, and why a majority is not enough."""
     # Without the history of entries, we can't rule out that a server committed this entry and
     # forgot that in a restart.
     status = "not committed" if view.entry_history else "not known to be committed"
     if any(server.log.base_index >= index for server in view.servers.values()):
-        return status  # a snapshot may hold the same entry, so its copies can't be counted
-    voters = view.configuration.all_voters
-    copies = sum(server.id in voters and index <= kept_until(server) for server in holders)
-    if view.entry_history and copies >= majority(len(voters)):
-        # A majority is not enough: the leader of the entry's term has to know of it (§5.3).
-        for leader in view.leaders:
-            if leader.current_term == holders[0].log[index].term:
-                status = f"{leader.id} awaits confirmation"
-    return f"on {copies} of {len(voters)}; {status}"
+        return [status]  # a snapshot may hold the same entry, so its copies can't be counted
+    term = holders[0].log[index].term
+    names = {server.id for server in holders if index <= kept_until(server)}
+    leaders = (server for server in view.leaders if server.id in names)
+    leader = next((server for server in leaders if server.current_term == term), None)
+    # Two leaders may disagree about the voters, and each commits by its own configuration (§6).
+    configuration = leader.configuration if leader else shown_configuration(view)
+    count = f"on {tally(quorums(configuration, names))}"
+    if view.entry_history and leader and is_quorum(configuration, names):
+        if _awaits_replies(leader, index):
+            reason = f"{leader.id} hasn't heard that yet"
+            return [f"{count}; {reason}", f"{leader.id} awaits replies", "unconfirmed"]
+        if leader.synced_index < index:
+            status = f"not yet synced on {leader.id}"
+    return [f"{count}; {status}", count]
+
+
+def _awaits_replies(leader: ServerView, index: Index) -> bool:
+    """Whether the leader's matchIndex shows that it knows of too few copies to commit (§5.3)."""
+    if not leader.progress:
+        return False
+    names = {name for name, progress in leader.progress.items() if progress.match_index >= index}
+    return not is_quorum(leader.configuration, {leader.id, *names})
 
 
 def _fate_note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: Fate) -> str:
@@ -102,6 +133,29 @@ def request_id(entry: Entry) -> str:
     if not entry.client_id or is_bookkeeping(entry):
         return ""
     return f"{entry.client_id} {entry.sequence_num}"
+
+
+def with_retries(lines: Sequence[LogLine]) -> list[LogLine]:
+    """These lines, with a mark on each that repeats the request of another, as in retries.js."""
+    originals: dict[str, LogLine] = {}
+    for line in sorted(lines, key=lambda line: (line.entry.term, line.index)):
+        if request := request_id(line.entry):
+            originals.setdefault(request, line)
+    return [_with_retry(line, originals.get(request_id(line.entry), line)) for line in lines]
+
+
+def _with_retry(line: LogLine, original: LogLine) -> LogLine:
+    # A client may turn to a deposed leader last, so the terms alone don't tell which came first.
+    if line is original or line.entry.at_ms < original.entry.at_ms:
+        return line
+    if line.fate is Fate.SKIPPED:
+        wordings = [line.note]
+    elif line.note:
+        wordings = [f"{RETRY} · {note}" for note in (line.note, *line.short_notes)]
+    else:
+        source = f"#{original.index} from term {original.entry.term or '?'}"
+        wordings = [f"{RETRY} of {source}", RETRY]
+    return replace(line, note=wordings[0], short_notes=tuple(wordings[1:]), is_retry=True)
 
 
 def loss_note(view: ClusterView, server: ServerView) -> str:

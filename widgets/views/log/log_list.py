@@ -1,13 +1,14 @@
 """The list of commands below a picture of the logs: which lines it has, and their shapes.
 
 At the newest entry, the list prefers conflicts and writes, so it may have gaps, and says what each
-one skips. views/log/line_choice.js chooses the lab's lines in the same order.
+one skips, unless the newest conflict needs that row.
+views/log/line_choice.js chooses the lab's lines in the same order.
 """
 
 from collections.abc import Iterable, Iterator
 from functools import partial
-from itertools import groupby, zip_longest
-from math import ceil
+from itertools import groupby, pairwise, zip_longest
+from math import ceil, inf
 
 from raftcore.explain.fates import Fate
 from raftcore.vocabulary.basic_types import Index
@@ -43,7 +44,7 @@ class LogList:
         }
         self._space = space
         self._value_rows = value_rows
-        self._max_rows = 0
+        self._max_rows = inf
         self._row_counts: dict[tuple[LogLine, str], int] = {}
         latest_term = max((line.entry.term for line in candidates), default=0)
         self._index_right = MARGIN_PX + space.measure(str(max(self._lines_by_index, default=0)))
@@ -68,7 +69,9 @@ class LogList:
         conflicts = [line for lines in groups if len(lines) > 1 for line in lines]
         self.lines = (earlier_groups or later_groups)[0]
         self._add(self.lines)  # This adds their retries.
-        self._add_groups([line] for line in reversed(conflicts) if _is_write(line))
+        for line in filter(_is_write, reversed(conflicts)):
+            if not self._add([line], reserves_gaps=line.index != conflicts[-1].index):
+                break
         self._add_groups(lines for lines in earlier_groups if any(map(_is_write, lines)))
         self._add_groups(earlier_groups)
         self._add_groups(later_groups)
@@ -86,15 +89,20 @@ class LogList:
             if index - 1 in indexes and index + 1 in indexes:
                 self._add(lines)
 
-    def _add(self, new_lines: list[LogLine]) -> bool:
+    def _add(self, new_lines: list[LogLine], *, reserves_gaps: bool = True) -> bool:
         """Add lines with their retries if all of them fit, and return whether they did."""
         retries = filter(None, map(self._retry_of, new_lines))
         distinct_lines = dict.fromkeys([*self.lines, *new_lines, *retries])
         lines = sorted(distinct_lines, key=lambda line: (line.index, -line.entry.term))
-        fits = self.row_count(lines) <= self._max_rows
+        gap_count = sum(later.index > line.index + 1 for line, later in pairwise(lines))
+        fits = self._free_rows(lines) >= (gap_count if reserves_gaps else 0)
         if fits:
             self.lines = lines
         return fits
+
+    def _free_rows(self, lines: list[LogLine]) -> float:
+        """How many rows these lines leave for the texts on their gaps."""
+        return self._max_rows - sum(self._rows_of(line, "") for line in lines)
 
     def _retry_of(self, line: LogLine) -> LogLine | None:
         """The line in which a client has repeated a write that will be overwritten."""
@@ -108,9 +116,14 @@ class LogList:
 
     def with_gaps(self, lines: list[LogLine]) -> Iterator[tuple[LogLine, str]]:
         """Each line, with the text on the gap that follows it, or ""."""
+        free_rows = self._free_rows(lines)
         for line, next_line in zip_longest(lines, lines[1:]):
             gap = range(line.index + 1, (next_line or line).index)
-            yield line, self._gap_text(gap) if gap else ""
+            if gap and free_rows > 0:
+                free_rows -= 1
+                yield line, self._gap_text(gap)
+            else:
+                yield line, ""
 
     def _gap_text(self, gap: range) -> str:
         if all(map(self._is_no_op, gap)):
@@ -147,12 +160,12 @@ class LogList:
             top += self._rows_of(line, gap_text) * line_px
 
     def _texts(self, line: LogLine, gap_text: str, top: float) -> list[Text]:
-        """A command and its note. A gap's text takes the place of a note, or else the next row."""
+        """A command and its note. A gap's text is about other entries, so it has its own row."""
         texts = self._command_texts(line, top)
         is_lost = line.fate in RED_FATES
-        note = self._note_beside(line, texts[-1]) or gap_text
+        note = self._note_beside(line, texts[-1])
         texts += self._note_texts(note, texts[-1], "bad" if is_lost else "soft")
-        if line.note and gap_text:
+        if gap_text:
             y = texts[-1].y + self._space.line_px
             texts.append(Text(MARGIN_PX, y, self._space.text_px, gap_text, colour="soft"))
         return texts
@@ -174,11 +187,11 @@ class LogList:
         ]
 
     def _note_beside(self, line: LogLine, command: Text) -> str:
-        """An ordinary note keeps only its count if that saves a row, which would come and go."""
-        count, _, _ = line.note.partition(";")
-        if line.fate or self._right_of(command, count) > self._right:
-            return line.note
-        return line.note if self._right_of(command, line.note) <= self._right else count
+        """The longest wording that fits beside the command, or else the whole note."""
+        for note in (line.note, *line.short_notes):
+            if self._right_of(command, note) <= self._right:
+                return note
+        return line.note
 
     def _right_of(self, command: Text, note: str) -> float:
         return command.x + self._space.measure(command.words + note, command.strong) + GAP_PX

@@ -34,6 +34,7 @@ def skipped_note(view: ClusterView, index: Index) -> NoteState:
         holders=list(view.servers),
         fate=Fate.SKIPPED.value,
         text=SKIPPED_NOTE,
+        short_texts=[],
     )
 
 
@@ -69,7 +70,12 @@ def _notes_in(view: ClusterView, span: range) -> Iterator[NoteState]:
         if _note_of(line):
             fate = line.fate.value if line.fate else ""
             yield NoteState(
-                first=span[0], last=span[-1], holders=list(line.holders), fate=fate, text=line.note
+                first=span[0],
+                last=span[-1],
+                holders=list(line.holders),
+                fate=fate,
+                text=line.note,
+                short_texts=list(line.short_notes),
             )
 
 

@@ -2,11 +2,14 @@
 //
 // A list holds wordings from longest to shortest, and the view shows the first one that fits.
 
+/** @import { PlacedEntry, Retry } from "./retries.js" */
+
 const LOG_SHAPES = [
   "Each row is a server, and each column an index.",
   "The colour and the number of a cell: the term of its entry.",
   "L: a leader. A hollow L: a leader that can't commit.",
   "Square corners: a configuration. Hatched: a snapshot.",
+  "Retry, or ↻: the same request has reached a leader again.",
 ].join("\n");
 
 export const LOG = {
@@ -42,6 +45,15 @@ export const LOG = {
   /** @param {number} first @param {number} last */
   unlisted: (first, last) =>
     first === last ? `#${first} not listed` : `${first}–${last} not listed`,
+  retry: "retry",
+  retrySign: "↻",
+  /** @param {PlacedEntry} original */
+  retryOf: ({ index, entry }) => `retry of #${index} from term ${entry.term || "?"}`,
+  /** @param {string} note */
+  retryWith: (note) => `retry · ${note}`,
+  /** @param {Retry} retry @returns {string} */
+  retrySentence: ({ index, entry, original }) =>
+    `Entry ${index} of ${LOG.term(entry.term)} is a ${LOG.retryOf(original)}.`,
   lacksMajority: "This leader can't commit: it does not reach a majority.",
   /** @param {number} index */
   snapshot: (index) => [`snapshot to ${index}`, "snapshot", `to ${index}`],

@@ -206,9 +206,16 @@ test("the cells narrow before only an entry or two scroll away", () => {
 });
 
 test("the list does not move while a write is replicated", () => {
-  for (const note of ["on 1 of 5; not committed", "on 3 of 5; S1 awaits confirmation", ""]) {
+  const notes = [
+    ["on 1 of 5; not committed", "on 1 of 5"],
+    ["on 3 of 5; S1 hasn't heard that yet", "S1 awaits replies"],
+    [""],
+  ];
+  for (const [note, ...short_texts] of notes) {
     const list = listOf(Array(9).fill("Copenhagen"), 330);
-    list.layout.state.notes = [{ first: 9, last: 9, holders: ["S1"], fate: "", text: note }];
+    list.layout.state.notes = [
+      { first: 9, last: 9, holders: ["S1"], fate: "", text: note, short_texts },
+    ];
     assert.equal(list.around(9).length, list.layout.listRows);
   }
 });
@@ -221,4 +228,26 @@ test("in a narrow cell, a short value stays beside its key, and both fit below t
     assert.equal(isBelowTerm, value !== "Oslo");
     if (isBelowTerm) assert.ok(layout.columns[0].width > text.measure(`x=${value}`));
   }
+});
+
+test("the text on a gap never shares a row with an entry", () => {
+  const list = listOf(Array(9).fill("1"), 600, 3);
+  const line = list.around(9).find(({ gap }) => gap);
+  assert.equal(line?.rows, 2);
+});
+
+test("cells grow in a high box, but never at the cost of their commands", () => {
+  const forms = new Set();
+  for (let width = 200; width < 700; width += 7) {
+    const [low, high] = [190, 300].map((height) => {
+      const layout = unarranged({ cell: ["x=", "1"], end: 8, width, height });
+      layout.state.is_figure = false;
+      arrange([layout], 8, false);
+      return layout;
+    });
+    assert.equal(high.hasList, low.hasList);
+    if (!high.hasList) assert.equal(high.rowHeight > low.rowHeight, high.hasBands);
+    forms.add(high.hasBands);
+  }
+  assert.deepEqual([...forms], [false, true]);
 });

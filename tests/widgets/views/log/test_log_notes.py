@@ -5,11 +5,15 @@ from msgspec.structs import replace
 
 from raftcore import Cluster, by_hand
 from raftcore.checks import fate_text
+from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.commands import Set
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import Entry
 from widgets import LivePlot
 from widgets.models.shapes import Space
 from widgets.views.log.log_grid import log_state
 from widgets.views.log.log_layout import LogLayout
-from widgets.views.log.log_lines import log_lines
+from widgets.views.log.log_lines import log_lines, with_retries
 
 
 def drawn_text(plot: LivePlot) -> str:
@@ -125,6 +129,9 @@ def test_the_list_prefers_a_write_to_no_ops_and_says_which_it_skips():
         cluster.run_for(200)
     texts = picture_texts(cluster)
     assert "15–19 are no-ops" in texts[texts.index("SET seats 11") + 1]
+    drawn = LogLayout(cluster.view, Space(460, 11, 4)).picture.texts
+    gap = next(text for text in drawn if "no-ops" in text.words)
+    assert [text for text in drawn if text.y == gap.y] == [gap]
 
 
 def test_a_write_that_will_be_overwritten_is_listed_only_with_its_retry():
@@ -139,7 +146,7 @@ def test_a_write_that_will_be_overwritten_is_listed_only_with_its_retry():
         cluster.client().set("seats", number)
         for lines in range(2, 7):
             texts = picture_texts(cluster, lines)
-            if f"{old}: will be overwritten" in texts:
+            if f"{old}: will be overwritten" in " ".join(texts):
                 counts.add(texts.count("SET city Rome"))
     assert counts == {2}
 
@@ -158,3 +165,51 @@ def test_the_first_loss_is_named_unless_a_snapshot_hides_it():
         compacted.client().set("x", number)
     assert "from 3" in "".join(picture_texts(cluster))
     assert log_state(compacted.view)["servers"][0]["first_loss"] is None
+
+
+@pytest.mark.parametrize("earlier_writes", [1, 12])
+def test_a_retry_is_marked_but_a_second_request_with_the_same_command_is_not(earlier_writes):
+    cluster = Cluster(size=5, seed=1)
+    for _ in range(earlier_writes):
+        cluster.client().set("city", "Rome")
+    old = cluster.leader
+    cluster.partition({old})
+    cluster.run_for(1_000)
+    assert "retry" not in " ".join(picture_texts(cluster))
+    cluster.submit("SET city Rome", through=old).result()
+
+    lines = with_retries(log_lines(cluster.view, range(1, 20)))
+    assert [line for line in lines if line.is_retry] == lines[-1:]
+    assert "retry" in " ".join(picture_texts(cluster))
+
+
+def test_a_leader_is_said_not_to_have_heard_only_while_replies_are_missing():
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("x", 1)
+    cluster.submit("SET x 2")
+    cluster.run_until(lambda: sum(it.last_index == 4 for it in cluster.servers.values()) > 1)
+    view = cluster.view
+    [line] = log_lines(view, [4])
+    assert "heard" in line.note
+    assert not any(note.endswith("of 3") for note in line.short_notes)
+
+    leader = view.latest_leader
+    progress = {name: replace(it, match_index=4) for name, it in leader.progress.items()}
+    servers = {**view.servers, leader.id: replace(leader, progress=progress)}
+    assert "heard" not in log_lines(replace(view, servers=servers), [4])[0].note
+
+
+def test_each_of_two_leaders_counts_its_own_entry_among_its_own_voters():
+    view = by_hand({f"S{number}": "1" for number in range(1, 6)}).view
+    servers = dict(view.servers)
+    for name, voters in {"S1": ("S1", "S2", "S3"), "S2": ("S2", "S3", "S4", "S5")}.items():
+        log = servers[name].log.append((Entry(1, Set("x", name)),))
+        servers[name] = replace(
+            servers[name], role=Role.LEADER, log=log, configuration=Configuration(voters=voters)
+        )
+    view = replace(view, servers=servers, entry_history=None)
+
+    first, second = log_lines(view, [2])
+    assert "1 of 3" in first.note
+    assert "1 of 4" in second.note
+    assert log_state(view)["copies"][-1] == {"index": 2, "term": 1, "count": 1, "voters": 3}

@@ -1,0 +1,40 @@
+// Finds the entries that repeat a client's request, as `with_retries` does in log_lines.py.
+//
+// Only the columns in view are searched: the mark explains why a command is seen twice.
+
+import { LOG } from "./texts.js";
+
+/** @import { Line, LogLayout } from "./log_layout.js" */
+/** @typedef {{ index: number, entry: EntryState }} PlacedEntry */
+/** @typedef {PlacedEntry & { original: PlacedEntry }} Retry */
+
+/** @param {LogLayout} layout @returns {Retry[]} */
+export function findRetries(layout) {
+  /** @type {PlacedEntry[]} */
+  const requests = [];
+  for (const { index } of layout.columns) {
+    const entries = new Set(layout.state.servers.map((server) => layout.entryAt(index, server)));
+    for (const entry of entries) if (entry?.request) requests.push({ index, entry });
+  }
+  requests.sort((a, b) => a.entry.term - b.entry.term || a.index - b.index);
+
+  /** @type {Map<string, PlacedEntry>} */
+  const originals = new Map();
+  const retries = [];
+  for (const { index, entry } of requests) {
+    const original = originals.get(entry.request);
+    // A client may turn to a deposed leader last, so the terms alone don't tell which came first.
+    if (original && entry.at_ms >= original.entry.at_ms) retries.push({ index, entry, original });
+    if (!original) originals.set(entry.request, { index, entry });
+  }
+  return retries;
+}
+
+/** The line, whose note says so if it is a retry. @param {Line} line @param {Retry[]} retries */
+export function withRetry(line, retries) {
+  const retry = retries.find(({ index, entry }) => index === line.index && entry === line.entry);
+  if (!retry || line.fate === "skipped") return line;
+  if (!line.note) return { ...line, note: LOG.retryOf(retry.original), shortNotes: [LOG.retry] };
+  const [note, ...shortNotes] = [line.note, ...line.shortNotes].map(LOG.retryWith);
+  return { ...line, note, shortNotes };
+}

@@ -304,7 +304,7 @@ def test_stale_and_diverged_stores_look_different_and_say_so():
     inks = dict(zip(values.text, values.textfont.color, strict=True))
     assert inks["<b>green</b>"] == inks["<b>?</b>"] != inks["<b>red</b>"]
     note = " ".join(texts(drawn.figure).split())
-    assert all(fact in note for fact in ("S5 differ", "S1 and S2", "6 entries"))
+    assert all(fact in note for fact in ("S5 differ", "S1 and S2", "6 committed entries"))
 
 
 def test_long_keys_and_values_that_differ_in_the_middle_look_different():

@@ -44,7 +44,7 @@ from raftcore.vocabulary.events import (
     Wiped,
 )
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.regions import region_of
+from raftcore.vocabulary.regions import unreachable_from_region
 from raftcore.vocabulary.scenario import MAX_SERVERS
 
 Handler = Callable[[SimWorld, Any], SubmittedCommand | None]
@@ -231,16 +231,12 @@ def _keep_clients_with_regions(world: SimWorld) -> None:
 
 def _keep_with_region(world: SimWorld, client: ClientId) -> None:
     """Cut a client that the partition omits off from the servers that its region can't reach."""
-    if world.partition is None or not world.config.regions:
+    if world.partition is None:
         return
-    placed_names = set(world.server_ids).union(*world.partition.groups)
-    region = region_of(world.config, client)
-    neighbours = {name for name in placed_names if region_of(world.config, name) == region}
-    if client in placed_names or not neighbours:
-        return
-    for server in world.server_ids:
-        if any(name == server or world.network.link(name, server).up for name in neighbours):
-            continue
+    unreachable_servers = unreachable_from_region(
+        world.config, client, world.server_ids, world.partition.groups, world.network.link
+    )
+    for server in unreachable_servers:
         for ends in ((client, server), (server, client)):
             _connect_or_cut(world, *ends, up=False)
             world.region_cuts.append(ends)

@@ -27,6 +27,8 @@ from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerVie
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import (
     ChangeMembership,
+    Heal,
+    Partition,
     StartNemesis,
     StartWorkload,
     StopNemesis,
@@ -373,6 +375,10 @@ def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
     match event.action:
         case ChangeMembership():
             return _with_membership_request(view)
+        case Partition():
+            return replace(view, partition=event.action)
+        case Heal():
+            return replace(view, partition=None)
         case StartWorkload():
             return replace(view, workload=event.action)
         case StopWorkload():
@@ -399,14 +405,21 @@ def _with_membership_request(view: ClusterView) -> ClusterView:
     )
 
 
-def _not_shown(
-    view: ClusterView, event: ev.Queued | ev.ProgramFailed | ev.ClientPrinted
-) -> ClusterView:
-    """Ignore the event: views do not show queued commands or the state of programs."""
+def _not_shown(view: ClusterView, event: ev.ProgramFailed | ev.ClientPrinted) -> ClusterView:
+    """Ignore the event: views do not show the state of programs."""
     return replace(view, at_ms=event.at_ms)
 
 
+def _queued(view: ClusterView, event: ev.Queued) -> ClusterView:
+    pending = view.pending
+    if operation := pending.get(event.client):
+        pending = pending.set(event.client, replace(operation, last_queued=event))
+    return replace(view, at_ms=event.at_ms, pending=pending)
+
+
 def _invoked(view: ClusterView, event: ev.Invoked) -> ClusterView:
+    if event.client not in view.first_command_ms:
+        view = replace(view, first_command_ms=view.first_command_ms.set(event.client, event.at_ms))
     operation = OperationView(event.client, event.sequence_num, event.command, event.at_ms)
     return replace(view, at_ms=event.at_ms, pending=view.pending.set(event.client, operation))
 
@@ -491,7 +504,7 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     ev.LinkChanged: _link_changed,
     ev.ConfigChanged: _config_changed,
     ev.Acted: _acted,
-    ev.Queued: _not_shown,
+    ev.Queued: _queued,
     ev.ProgramFailed: _not_shown,
     ev.ClientPrinted: _not_shown,
     ev.Invoked: _invoked,

@@ -3,7 +3,7 @@
 Distance is not a fault, so a `Link` does not hold it. The transport adds it to the delay.
 """
 
-from collections.abc import Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from itertools import combinations, product
 from math import isclose, isnan
 from typing import Any, Protocol, TypeAlias
@@ -13,12 +13,14 @@ from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.basic_types import (
     FIRST_WORKLOAD_CLIENT,
     Address,
+    ClientId,
     ServerId,
     is_client_name,
     is_server_name,
 )
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import similar_names
+from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.server_names import plain_name
 
@@ -59,6 +61,28 @@ def region_of(config: Placement, name: Address) -> str | None:
     turn = max(int(name[1:]) - FIRST_WORKLOAD_CLIENT, 0) if is_client_name(name) else 0
     region, _ = config.regions[turn % len(config.regions)]
     return region
+
+
+def unreachable_from_region(
+    config: Placement,
+    client: ClientId,
+    servers: Collection[ServerId],
+    groups: Iterable[Iterable[Address]],
+    link: Callable[[Address, Address], Link],
+) -> list[ServerId]:
+    """The servers that a client's region can't reach, if the partition `groups` omits it."""
+    if not config.regions:
+        return []
+    placed_names = set(servers).union(*groups)
+    region = region_of(config, client)
+    neighbours = {name for name in placed_names if region_of(config, name) == region}
+    if client in placed_names or not neighbours:
+        return []
+    return [
+        server
+        for server in servers
+        if not any(name == server or link(name, server).up for name in neighbours)
+    ]
 
 
 def distance_ms(config: Placement, source: Address, target: Address) -> float:

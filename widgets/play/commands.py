@@ -7,17 +7,18 @@ An action needs no "at_ms": it is taken now.
 """
 
 from collections.abc import Mapping
-from itertools import chain, count
 from typing import Any, Literal, TypeAlias, get_args
 
 from msgspec import Struct, ValidationError, convert
 
 from raftcore._support.reprs import short_repr
-from raftcore.trace.view import ClusterView
+from raftcore.trace.client_links import client_links
+from raftcore.trace.view import ClusterView, idle_clients
 from raftcore.vocabulary.actions import Action, ChangeMembership, Submit
-from raftcore.vocabulary.basic_types import ClientId, ServerId
+from raftcore.vocabulary.basic_types import FIRST_WORKLOAD_CLIENT, ClientId, ServerId
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.regions import region_of
 from raftcore.vocabulary.validation import sorted_names
 from widgets.text.commands import action_text, actions_text
 from widgets.text.format import clip
@@ -42,7 +43,7 @@ class SetMembership(Struct, frozen=True, tag=True):
 class SubmitText(Struct, frozen=True, tag=True):
     """Let a client submit a command that was typed, such as "SET x 1".
 
-    If that client is waiting, a free one submits it, so that it is sent at once.
+    If that client is waiting, another one may submit it instead (`sending_client`).
     """
 
     client: ClientId
@@ -262,10 +263,20 @@ def _with_times(ui_command: UiCommand) -> UiCommand:
     }
 
 
-def free_client(view: ClusterView, preferred: ClientId) -> ClientId:
-    """This client, or if it is waiting for an answer, the first of C1, C2 … that is not."""
-    clients = chain([preferred], (f"C{number}" for number in count(1)))
-    return next(client for client in clients if client not in view.pending)
+def sending_client(view: ClusterView, selected: ClientId) -> ClientId:
+    """The selected client, or while it waits, an idle one with the same region and links, if any.
+
+    Any other client could commit a command that was meant for the minority of a partition.
+    """
+    if selected not in view.pending:
+        return selected
+    region = region_of(view.config, selected)
+    links = client_links(view, selected)
+    names = (f"C{number}" for number in range(1, FIRST_WORKLOAD_CLIENT))
+    for client in idle_clients(view, names):
+        if region_of(view.config, client) == region and client_links(view, client) == links:
+            return client
+    return selected
 
 
 def changed_membership(current: Configuration, command: SetMembership) -> ChangeMembership:
@@ -292,7 +303,7 @@ def describe_command(command: ClusterCommand) -> str:
                 return f"remove {names} from the cluster"
             status = f"{command.become}s" if is_plural else f"a {command.become}"
             return f"make {names} {status}"
-        case SubmitText():  # no client is named, because another sends it if this one is waiting
+        case SubmitText():  # no client is named, because another may send it if this one waits
             return f"submit {clip(command.text, 60)}"
         case Submit():
             return f"let {action_text(command)}"

@@ -37,7 +37,7 @@ from widgets.play.commands import (
     TakeActions,
     changed_membership,
     describe_command,
-    free_client,
+    sending_client,
 )
 
 if TYPE_CHECKING:
@@ -229,7 +229,7 @@ class ClusterAdapter(RunAdapter):
                     changed_membership(cluster.view.configuration, command)
                 )
             case SubmitText():
-                client = free_client(cluster.view, command.client)
+                client = sending_client(cluster.view, command.client)
                 cluster.submit(command.text, client=client, through=command.through)
             case TakeActions():
                 now_ms = cluster.now_ms
@@ -351,7 +351,7 @@ class LiveClusterAdapter(LiveRecordingAdapter):
     def execute(self, command: ClusterCommand) -> None:
         match command:
             case SubmitText():
-                client = free_client(self.run.trace.view(), command.client)
+                client = sending_client(self.run.trace.view(), command.client)
                 self._live_cluster.act_now(
                     Submit(0.0, client, parse_command(command.text), command.through),
                 )

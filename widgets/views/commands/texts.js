@@ -15,7 +15,9 @@ export const FAULTS = {
 };
 
 export const COMMANDS = {
-  client: "The client that sends the command. While it waits for an answer, an idle one does.",
+  client:
+    "The client that sends the command. While it waits for an answer, an idle client with the " +
+    "same links and region does. If there is none, the command is queued.",
   submit: "Send the command (Enter)",
   notAllowed: "This challenge does not allow it",
   example: "SET mykey myvalue",

@@ -1,5 +1,6 @@
 """The states of the clients beside the ring."""
 
+from raftcore.trace.client_links import client_links
 from raftcore.trace.view import ClusterView, RouteView
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.events import Completed, MessageDelivered
@@ -34,12 +35,8 @@ def client_states(view: ClusterView) -> list[ClientState]:
 
 def servers_reached_by(view: ClusterView, client: ClientId) -> list[ServerId]:
     """The servers to which the client's link is up in at least one direction."""
-
-    def is_up(source: str, target: str) -> bool:
-        link = view.links.get((source, target))
-        return link is None or link.up
-
-    return [server for server in view.servers if is_up(client, server) or is_up(server, client)]
+    links = client_links(view, client)
+    return [server for server, (there, back) in links.items() if there.up or back.up]
 
 
 def client_state(view: ClusterView, client: ClientId) -> ClientState:

@@ -138,6 +138,10 @@ def test_a_lab_gets_half_the_window_whichever_pane_was_clicked_last(
             page.wait_for_function(CURRENT_IS_CONNECTED, arg="next.ipynb", timeout=LIMIT_MS)
             page.evaluate(RUN_ALL, LIMIT_MS)
             assert_halves(page, "Raft lab: next", "next.ipynb")
+
+            page.get_by_role("tab", name="next.ipynb").click()
+            page.evaluate("jupyterapp.shell.currentWidget.context.rename('renamed.ipynb')")
+            assert_halves(page, "Raft lab: renamed", "renamed.ipynb")
     finally:
         jupyter.end_kernels(but=SHARED)
 

@@ -3,8 +3,6 @@
 The package sidecar opens it. Other front ends have no such pane (dock_output.py).
 """
 
-import os
-from pathlib import Path
 from threading import RLock
 
 from IPython.core.getipython import get_ipython
@@ -27,8 +25,8 @@ class DockPane:
 
         Args:
             widget: What to show.
-            cell: The id of the cell that docks it. The browser adds the heading above that cell to
-                the pane's title (js/one_pane.js).
+            cell: The id of the cell that docks it. The browser adds the notebook's name and the
+                heading above that cell to the pane's title (js/one_pane.js).
 
         Returns:
             The "id" and the "version" of the pane's model, by which a browser finds it.
@@ -80,7 +78,7 @@ class DockPane:
             self._widget = None
 
     def _open(self) -> None:
-        self._sidecar = Sidecar(title=_title(), anchor="split-right")
+        self._sidecar = Sidecar(title="Raft lab", anchor="split-right")
         shell = get_ipython()
         if shell is not None:
             shell.events.register("post_run_cell", self._close_if_unused)
@@ -89,12 +87,6 @@ class DockPane:
         """Close the pane if its widget is closed. This runs after a cell, which may reuse it."""
         if self._widget is not None and self._widget.comm is None:
             self.close()
-
-
-def _title() -> str:
-    """The pane's title. It names the notebook, since it stays beside those without a lab."""
-    notebook = Path(os.environ.get("JPY_SESSION_NAME", ""))
-    return f"Raft lab: {notebook.stem}" if notebook.suffix == ".ipynb" else "Raft lab"
 
 
 dock_pane = DockPane()

@@ -51,10 +51,3 @@ def test_a_closed_lab_can_not_be_docked():
     with pytest.raises(ControlError, match="closed"):
         lab.dock()
     assert dock_pane._sidecar is None
-
-
-def test_the_pane_names_its_notebook(monkeypatch: pytest.MonkeyPatch):
-    dock_pane.close()
-    monkeypatch.setenv("JPY_SESSION_NAME", "labs/00_tour.ipynb")
-    with Lab(Cluster(size=3)).dock():
-        assert dock_pane._sidecar.title == "Raft lab: 00_tour"

@@ -13,7 +13,7 @@ import { SPACE_TIME } from "./texts.js";
 /** @import { Cone } from "./causality.js" */
 /**
  * @typedef {{ x(at_ms: number): number, y(lane: string): number, width: number, height: number,
- *   names: string[] }} Scale
+ *   pitch: number, names: string[] }} Scale
  */
 
 const LEFT = 46; // The width of the lanes' names.
@@ -145,6 +145,7 @@ function scaleOf({ from_ms, to_ms, lanes, servers }, width, height) {
     y: (lane) => ((names.includes(lane) ? names.indexOf(lane) : servers) + 0.5) * pitch,
     width,
     height: pitch * names.length,
+    pitch,
     names,
   };
 }
@@ -194,11 +195,25 @@ function makeMessage({ id, text, sent_ms }) {
   );
 }
 
+/**
+ * Where a message's line ends. If it stops on its way, that is midway between two lanes, since on
+ * a lane it would seem to have arrived there.
+ * @param {number} sourceY @param {number} targetY @param {number} way
+ * @param {number} pitch The distance between two lanes.
+ */
+export function endY(sourceY, targetY, way, pitch) {
+  if (way >= 1) return targetY;
+  const distance = targetY - sourceY;
+  // The tolerance keeps rounding errors from scattering the messages that are lost halfway.
+  const crossedLanes = Math.max(0, Math.floor((way * Math.abs(distance)) / pitch - 1e-6));
+  return sourceY + Math.sign(distance) * (crossedLanes + 0.5) * pitch;
+}
+
 /** @param {Element} node @param {SentMessageState} message @param {Scale} scale */
 function updateMessage(node, { source, target, sent_ms, end_ms, way, lost }, scale) {
   const [hitLine, line, end] = node.children;
   const from = { x: scale.x(sent_ms), y: scale.y(source) };
-  const to = { x: scale.x(end_ms), y: from.y + way * (scale.y(target) - from.y) };
+  const to = { x: scale.x(end_ms), y: endY(from.y, scale.y(target), way, scale.pitch) };
   const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
   setAttributes(hitLine, ends);
   setAttributes(line, ends);

@@ -2,7 +2,7 @@
 
 export const RUN_TITLE = {
   about: "Move this run to the left. Commands, timeline and events belong to the left run.",
-  select: "Control",
+  select: "Activate",
   alone: "Show one run",
   parts: { logs: "Logs", stores: "kvStore", plot: "Plot" },
 };

@@ -17,12 +17,18 @@ from widgets import Lab
 cluster = Cluster(size={size}, seed=2)
 cluster.client().set("city", "Oslo")
 lab = Lab(cluster, playing=False).dock()"""
-CLICKABLE_LENGTHS = """(links) => Object.fromEntries(links.map((link) => {
+THREE_GROUPS = """from raftcore import FIGURE_2, Cluster
+from widgets import Lab
+cluster = Cluster(seed=8, config=FIGURE_2, client_sessions=True)
+cluster.run_for(400)
+cluster.partition({"S1", "S2"}, {"S3", "S4"}, {"S5"})
+lab = Lab(cluster, playing=False).dock()"""
+CLICKABLE_LENGTHS = """(links, ignoresMessages) => Object.fromEntries(links.map((link) => {
     let length = 0;
     for (let along = 0; along < link.getTotalLength(); along++) {
         const { x, y } = link.getPointAtLength(along).matrixTransform(link.getScreenCTM());
-        // A message covers its link only until it has moved on.
-        const top = document.elementsFromPoint(x, y).find((node) => !node.closest(".flight"));
+        const nodes = document.elementsFromPoint(x, y);
+        const top = nodes.find((node) => !(ignoresMessages && node.closest(".flight")));
         if (top === link) length += 1;
         if (length === 20) break;
     }
@@ -55,9 +61,25 @@ def test_each_link_has_a_part_that_selects_it(notebook: Page, size: int, min_px:
         if len(groups) > 1:
             assert notebook.evaluate(EXECUTE, [f"cluster.partition(*{groups})", LIMIT_MS]) == "ok"
             expect(dividers).to_have_count(len(groups) - 1, timeout=LIMIT_MS)
-        lengths = links.evaluate_all(CLICKABLE_LENGTHS)
+        # A message covers its link only until it has moved on.
+        lengths = links.evaluate_all(CLICKABLE_LENGTHS, arg=True)
         hidden_links += [(groups, name, px) for name, px in lengths.items() if px < min_px]
     assert hidden_links == []
+
+
+def test_a_paused_message_and_its_cut_link_can_both_be_clicked(notebook: Page):
+    notebook.set_viewport_size({"width": LAPTOP.width, "height": LAPTOP.height})
+    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
+    opened(notebook, THREE_GROUPS)
+    message = notebook.locator(".rl-ring .flight[aria-label*=S2][aria-label*=S5]")
+    message.hover(timeout=LIMIT_MS)
+    lengths = notebook.locator(".rl-ring [data-link]").evaluate_all(CLICKABLE_LENGTHS, arg=False)
+    del lengths["S1-S2"], lengths["S3-S4"]  # These are not cut.
+    assert min(lengths.values()) >= 12, lengths
+
+    box = message.bounding_box()
+    notebook.mouse.click(box["x"] + box["width"] / 2 + 9, box["y"] + box["height"] / 2)
+    expect(message).to_contain_class("chosen")
 
 
 def test_a_click_beside_a_link_selects_it(notebook: Page):

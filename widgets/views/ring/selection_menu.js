@@ -41,7 +41,8 @@ export class SelectionMenu {
   onPointerDown({ target }) {
     if (!(target instanceof Element) || this.menu.node.contains(target)) return;
     const isSelectable =
-      this.root.contains(target) && target.closest(".server, .link-target, .link-margin, .flight");
+      this.root.contains(target) &&
+      target.closest(".server, .link-target, .link-margin, .flight, .flight-margin");
     if (!isSelectable) this.selection.clear();
   }
 

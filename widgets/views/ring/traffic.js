@@ -20,7 +20,7 @@ import { isHeld, linkOf } from "./routes.js";
  * undefined if this one is itself hidden in a bundle.
  * @typedef {{
  *   flight: FlightState, node: SVGGElement | null, droppedAt?: number, point?: Place | null,
- *   hides?: number[], drawnMark?: string,
+ *   hides?: number[], drawnMark?: string, margin?: SVGElement,
  * }} Flying
  */
 /** @typedef {{ isSeveral: boolean, chosen: boolean, highlighted: boolean }} Look */
@@ -29,7 +29,7 @@ const FADE_MS = 700;
 const NEAR_PX = 9;
 // With more messages than this, they have no arrowheads and move by whole pixels.
 const CROWD = 30;
-const HIT_PX = 12;
+const HALO_PX = 12;
 
 /**
  * Bundles the messages that fly the same way too close together to be told apart, and the messages
@@ -73,9 +73,14 @@ function coversLabel(point, ring, notes) {
  * kernel's latest state is slightly ahead of the time shown.
  */
 export class Traffic {
-  /** @param {Element} layer @param {(id: number) => void} select */
-  constructor(layer, select) {
+  /**
+   * @param {Element} layer
+   * @param {Element} margins The layer for the areas around messages in which a click selects them.
+   * @param {(id: number) => void} select
+   */
+  constructor(layer, margins, select) {
     this.layer = layer;
+    this.margins = margins;
     this.canvas = new MessageCanvas(layer);
     this.select = select;
     /** @type {Map<number, Flying>} */
@@ -124,6 +129,7 @@ export class Traffic {
       class: state.playing ? "messages" : "messages still",
       "aria-hidden": String(state.playing),
     });
+    setAttributes(this.margins, { display: state.playing ? "none" : null });
   }
 
   /**
@@ -139,9 +145,11 @@ export class Traffic {
 
   /** @param {number} id */
   remove(id) {
-    const node = this.flying.get(id)?.node;
+    const entry = this.flying.get(id);
+    if (!entry) return;
+    const { node } = entry;
     if (node && node === document.activeElement) viewOf(node).focus({ preventScroll: true });
-    node?.remove();
+    removeNodes(entry);
     this.flying.delete(id);
   }
 
@@ -211,7 +219,7 @@ export class Traffic {
   /** Draws a message that moves. @param {Flying} entry @param {Place} point @param {Layout} ring */
   paint(entry, point, ring) {
     const { flight, hides } = entry;
-    removeNode(entry);
+    removeNodes(entry);
     if (!hides || coversLabel(point, ring, this.noteBoxes)) return;
     const place = this.flying.size > CROWD ? { ...point, heading: null } : point;
     const look = this.lookOf(flight, hides);
@@ -221,11 +229,13 @@ export class Traffic {
   /** Draws a message that can be selected. @param {Flying} entry @param {Place} point */
   draw(entry, point) {
     const { hides, flight } = entry;
-    if (!entry.node) {
+    if (!entry.node || !entry.margin) {
       entry.node = this.layer.appendChild(makeFlight(flight, this.select));
+      entry.margin = this.margins.appendChild(makeMargin(flight, this.select));
       entry.drawnMark = undefined;
     }
-    setAttributes(entry.node, { transform: translateTo(point), display: hides ? null : "none" });
+    for (const node of [entry.node, entry.margin])
+      setAttributes(node, { transform: translateTo(point), display: hides ? null : "none" });
     if (!hides) return;
     const look = this.lookOf(flight, hides);
     const name = markName(flight, point, look);
@@ -258,17 +268,18 @@ export class Traffic {
 }
 
 /** @param {Flying} entry */
-function removeNode(entry) {
+function removeNodes(entry) {
   entry.node?.remove();
+  entry.margin?.remove();
   entry.node = null;
 }
 
 /** @param {FlightState} flight @param {Place} place @param {Look} look */
 function markOf(flight, place, { isSeveral, chosen, highlighted }, isSelectable = false) {
   const node = place.held ? makeHeldMark(place) : makeMark(flight, place.heading, isSeveral);
-  // The hit circle more than doubles the pixels that the canvas copies, so add it only if needed.
+  // The halo more than doubles the pixels that the canvas copies, so add it only if needed.
   if (isSelectable || chosen || highlighted)
-    node.prepend(svg("circle", { class: "hit", r: HIT_PX }));
+    node.prepend(svg("circle", { class: "halo", r: HALO_PX }));
   node.classList.toggle("chosen", chosen);
   node.classList.toggle("highlighted", highlighted);
   return node;
@@ -294,6 +305,13 @@ function makeFlight(flight, select) {
   });
   node.addEventListener("click", () => select(flight.id));
   onActivate(node, () => select(flight.id));
+  return node;
+}
+
+/** @param {FlightState} flight @param {(id: number) => void} select */
+function makeMargin(flight, select) {
+  const node = svg("circle", { class: "flight-margin", r: HALO_PX });
+  node.addEventListener("click", () => select(flight.id));
   return node;
 }
 

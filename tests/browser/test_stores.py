@@ -95,6 +95,9 @@ def test_any_key_is_found_by_scrolling_or_filtering(stores: Locator):
     scroll_to(stores, 1)
     expect_in_sight(stores, "user:1100:plan")
     scroll_to(stores, 0)
+    expect_in_sight(stores, "user:1007:plan")
+    # The three keys that differ come first, and fill a docked table.
+    key(stores, "user:1001:plan").scroll_into_view_if_needed()
     expect_in_sight(stores, "user:1001:plan")
 
     names = stores.get_by_role("listitem").get_by_role("button")
@@ -279,24 +282,3 @@ def test_compared_runs_show_their_stores_below_the_logs_while_there_is_room(note
     notebook.set_viewport_size({"width": 1920, "height": LAPTOP.height})
     expect(stores).to_have_count(0, timeout=LIMIT_MS)
     expect(notebook.locator("[data-do=compare-stores]")).to_be_visible()
-
-
-def test_servers_have_no_headings_while_all_values_are_stacked(browser: Browser, tmp_path: Path):
-    cluster = Cluster(size=3, seed=1)
-    cluster.isolate("S3")
-    cluster.client().set("note", "long " * 20)
-    cluster.client().set("city", "Oslo")
-    cluster.run_for(500)
-    to_html(cluster, tmp_path / "run.html")
-    with browser.new_page() as page:
-        page.goto((tmp_path / "run.html").as_uri())
-        stores = page.get_by_role("region", name="kvStore")
-        name = stores.locator("[data-store=S1]")
-        expect(name).to_be_visible(timeout=LIMIT_MS)
-        page.keyboard.press("End")
-        expect_in_sight(stores, "city")
-        expect(name).to_be_visible()
-        box = stores.locator(".rl-key-columns").bounding_box()
-        stores.get_by_role("textbox").fill("note")
-        expect(name).to_be_hidden()
-        assert stores.locator(".rl-key-columns").bounding_box() == box

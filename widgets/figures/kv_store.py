@@ -70,6 +70,7 @@ class Stores(ShapesPanel):
         self._visible_keys: list[str] = []
         self._pace = WritePace()
         self._speed = 0.0
+        self._is_stacked = False
 
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
         self._speed = frame.lab.speed if frame.lab.playing else 0.0
@@ -79,7 +80,11 @@ class Stores(ShapesPanel):
         self._stores.follow(view)
         self._pace.follow(view, self._stores)
         is_busy = self._speed > self._pace.readable_speed
-        layout = StoreLayout(self._stores, space, self._requested_keys, is_busy=is_busy)
+        was_stacked = self._is_stacked and self._speed > 0
+        layout = StoreLayout(
+            self._stores, space, self._requested_keys, is_busy=is_busy, was_stacked=was_stacked
+        )
+        self._is_stacked = layout.is_stacked
         self._visible_keys = layout.keys
         return layout.picture
 

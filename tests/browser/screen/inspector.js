@@ -70,7 +70,8 @@ function framesOf(element, known) {
     const mayScroll = element.closest(".rl-panel, .rl-keys, .rl-log ol") !== null;
     // read_stores.py checks where a long value ends
     const scrolls =
-      element.matches(".rl-values > *") || (mayScroll && ["auto", "scroll"].includes(overflowY));
+      element.matches(".rl-values > *, .rl-values [data-value]") ||
+      (mayScroll && ["auto", "scroll"].includes(overflowY));
     frames.unshift({ box: element.getBoundingClientRect(), scrolls });
   }
   known.set(element, frames);
@@ -369,6 +370,7 @@ function readStoreCell(cell, headings) {
     headings: ownHeadings.map(({ text }) => text).join(" "),
     height: countLines(cell),
     isCut:
+      value.scrollHeight > cell.clientHeight + 4 * TOLERANCE_PX ||
       cell.scrollHeight > cell.clientHeight + 4 * TOLERANCE_PX ||
       cell.scrollWidth > cell.clientWidth + TOLERANCE_PX,
     isShaded: alphaOf(getComputedStyle(cell).backgroundColor) > 0,
@@ -423,15 +425,6 @@ async function scrollThroughKeys(stores) {
   return [...rows.values()];
 }
 
-/** Columns need headings. Those that agree do without them beside a stacked difference. */
-function needsHeadings(stores, frame) {
-  const rows = visible(stores, "[data-key]:not([data-layout=merged], [data-layout=stacked])");
-  const rowsInSight = rows.filter((row) => !exceedsHeight(row.getBoundingClientRect(), frame));
-  const stackedRows = visible(stores, "[data-layout=stacked]:has([data-shaded])");
-  const hasStacked = stackedRows.some((row) => countLinesWithin(row, frame) > 0);
-  return rowsInSight.some((row) => !hasStacked || row.querySelector("[data-shaded]"));
-}
-
 async function readStores(stores) {
   const frame = stores.querySelector(".rl-keys").getBoundingClientRect();
   const isInSight = (row) => !exceedsHeight(row.getBoundingClientRect(), frame);
@@ -445,7 +438,10 @@ async function readStores(stores) {
     hasHeadings: stores
       .querySelector(".rl-key-columns .rl-values")
       .checkVisibility({ visibilityProperty: true }),
-    needsHeadings: needsHeadings(stores, frame),
+    hasColumns: storeRows(stores).some((row) =>
+      row.matches(":not([data-layout=stacked]):has(.rl-values > * + *)"),
+    ),
+    isStacked: stores.querySelector("[data-layout=stacked]") !== null,
     keysInSight: visible(stores, "[role=listitem]").filter(isInSight).length,
     linesInSight: [...rowLines, ...wrappedLines, spareLines].reduce((sum, count) => sum + count),
     hasLongText:

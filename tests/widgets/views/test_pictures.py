@@ -173,7 +173,10 @@ def check_stores(layout: StoreLayout, view: ClusterView) -> None:
     servers = list(view.servers.values())
     running_names = [server.id for server in servers if server.alive]
     rules = [box for box in picture.boxes if box.fill == "line"]
-    for key, rule in zip(layout.keys, rules, strict=True):
+    keys = layout.keys
+    if layout.is_stacked:
+        keys = sorted(keys, key=followed(view).differs, reverse=True)
+    for key, rule in zip(keys, rules, strict=True):
         below = Box(rule.left, rule.top, rule.width, picture.height, "none")
         assert written([it for it in picture.texts if overlap(bounds(it), below)]).startswith(key)
         later_boxes = picture.boxes[picture.boxes.index(rule) + 1 :]
@@ -354,7 +357,9 @@ def test_a_heading_says_stale_only_if_all_its_servers_are():
     assert count
 
 
-@pytest.mark.parametrize("value, has_headings", [("short", True), ("long " * 10, False)])
+@pytest.mark.parametrize(
+    "value, has_headings", [("short", True), ("long " * 6, True), ("long " * 20, False)]
+)
 def test_servers_have_headings_unless_all_differences_are_stacked(
     value: str, *, has_headings: bool
 ):
@@ -362,10 +367,12 @@ def test_servers_have_headings_unless_all_differences_are_stacked(
     cluster.client().set("city", "Oslo")
     cluster.run_for(200)
     cluster.isolate("S3")
+    cluster.client().set("color", "green")
     cluster.client().set("note", value)
     cluster.run_for(500)
     texts = StoreLayout(followed(cluster.view), Space(300, 11, 8)).picture.texts
     assert ("S1 S2" in [text.words for text in texts]) == has_headings
+    assert [text.words for text in texts].count("S3 stale:") == (0 if has_headings else 2)
 
 
 def test_a_long_value_leaves_room_for_other_keys_and_commands():

@@ -2,6 +2,8 @@
 
 import { clip } from "../../js/text_fitter.js";
 
+const CONTEXT_LETTERS = 2;
+
 /**
  * Whether a text fits if it wraps only at its spaces.
  * @param {string} text @param {number} count @param {(line: string) => boolean} fitsLine
@@ -33,6 +35,15 @@ export function excerptOf(text, texts, fits) {
 export function couldStandFor(excerpt, text, texts) {
   const ending = withoutSharedWords(text, texts).at(-1) ?? text;
   return excerpt.endsWith("…") && ending.startsWith(excerpt.slice(0, -1));
+}
+
+/** The texts from just before the first letter in which they differ. @param {string[]} texts */
+export function withoutSharedLetters(texts) {
+  const spellings = texts.map((text) => [...text]); // so that no emoji is split
+  const [first] = spellings;
+  const place = first.findIndex((letter, at) => spellings.some((other) => other[at] !== letter));
+  const start = (place < 0 ? first.length : place) - CONTEXT_LETTERS;
+  return start > 0 ? spellings.map((letters) => `…${letters.slice(start).join("")}`) : texts;
 }
 
 /** The text without one, two or more shared first words. @param {string} text @param {string[]} texts */

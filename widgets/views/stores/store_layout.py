@@ -1,8 +1,8 @@
 """Turns the stores of one moment into shapes, for plots and static pictures.
 
-A key is written whole. Its values stand in the columns of store_columns.py, or below each other if
-they don't fit there. A wide picture has several tables side by side. Only the keys that are shown
-are read.
+A key is written whole. Its values stand in the columns of store_columns.py. If some don't fit
+there, all differing keys are stacked, and come first. A wide picture has several tables side by
+side. Only the keys that are shown are read.
 
 A block is the part of a table for one key. A `number` is a position in the values of its row.
 """
@@ -35,6 +35,7 @@ from widgets.views.stores.stores import StoreKeys
 NEWEST = "newest"
 """Stands for a server in the column of the newest values, which names none."""
 SAME = "same"
+AGREEMENT = "These keys agree:"
 MAX_LISTED_SERVERS = 5
 """In a larger cluster, three or more servers in a row are written as a range."""
 
@@ -82,7 +83,15 @@ class Block(Struct, frozen=True):
 
     @property
     def lines(self) -> int:
-        return self.cells[-1].line + len(self.cells[-1].parts)
+        return max(cell.line + len(cell.parts) for cell in self.cells)
+
+    @property
+    def differs(self) -> bool:
+        return len({cell.number for cell in self.cells}) > 1
+
+    @property
+    def is_stacked(self) -> bool:
+        return bool(self.cells[0].holders)
 
 
 class StoreLayout:
@@ -90,6 +99,8 @@ class StoreLayout:
 
     Attributes:
         keys: The keys that are shown, in their natural order.
+        is_stacked: Whether labels replace the headings. `was_stacked` keeps it so until the stores
+            agree, or a playing plot would flip with the length of each new value.
     """
 
     def __init__(
@@ -99,6 +110,7 @@ class StoreLayout:
         chosen_keys: Sequence[str] | None = None,
         *,
         is_busy: bool = False,
+        was_stacked: bool = False,
     ) -> None:
         self._stores = stores
         self._space = space
@@ -119,6 +131,10 @@ class StoreLayout:
         if chosen_keys and space.height_px is None:
             self._lines_per_table = sum(self._block(key).lines for key in chosen_keys)
         blocks = self._fitting_blocks()
+        wrapped_blocks = list(map(self._wrapped_block, blocks))
+        stays_stacked = was_stacked and len(self._columns) > 1
+        self.is_stacked = stays_stacked or any(block.is_stacked for block in wrapped_blocks)
+        blocks = self._aligned_blocks(blocks) if self.is_stacked else wrapped_blocks
         self.picture = self._draw(blocks)
         # The notes may need more lines than were reserved, so drop keys until the picture fits.
         while space.height_px and len(blocks) > 1 and self.picture.height > space.height_px:
@@ -162,6 +178,11 @@ class StoreLayout:
             words += names
         return " ".join(words)
 
+    def _label(self, group: list[ServerId]) -> str:
+        """Such as "S4 S5 stale"."""
+        is_stale = set(group) <= set(self._stores.servers_in("stale"))
+        return f"{self._names(group)} stale" if is_stale else self._names(group)
+
     # ---- which keys
 
     def _candidates(self) -> Iterator[str]:
@@ -186,7 +207,8 @@ class StoreLayout:
             insort(sorted_blocks, block, key=_order)
             fits = (
                 block.lines <= self._lines_per_table
-                and len(self._split_into_tables(sorted_blocks)) <= self._table_count
+                and len(_split_into_tables(sorted_blocks, self._lines_per_table))
+                <= self._table_count
             )
             if blocks and not fits:
                 sorted_blocks.remove(block)
@@ -195,16 +217,14 @@ class StoreLayout:
                 blocks.append(block)
         return blocks
 
-    def _split_into_tables(self, blocks: list[Block]) -> list[list[Block]]:
-        """The blocks, divided among as many tables as they need."""
-        tables: list[list[Block]] = []
-        free_lines = 0
-        for block in blocks:
-            if block.lines > free_lines:
-                tables.append([])
-                free_lines = self._lines_per_table
-            tables[-1].append(block)
-            free_lines -= block.lines
+    def _tables(self, blocks: list[Block]) -> list[list[Block]]:
+        """The blocks of each table, in order. The tables grow by the lines that stacking adds."""
+        blocks = sorted(blocks, key=_order)
+        if self.is_stacked:
+            blocks.sort(key=lambda block: not block.differs)
+        lines = self._lines_per_table
+        while len(tables := _split_into_tables(blocks, lines)) > self._table_count:
+            lines += 1
         return tables
 
     # ---- blocks
@@ -221,10 +241,36 @@ class StoreLayout:
         return row
 
     def _block(self, key: str) -> Block:
+        """The key on its own, before the table has chosen between columns and stacked rows."""
         row = self._row(key)
         key_lines = self._space.wrap(row["label"], self._table_px - 2 * PADDING_PX)
         cells = self._cells_in_columns(row, key_lines) or self._merged_cells(row, key_lines)
         return Block(row, key_lines, cells) if cells else self._stacked_block(row, key_lines)
+
+    def _wrapped_block(self, block: Block) -> Block:
+        """The block in columns, if its values can wrap there."""
+        if not block.is_stacked:
+            return block
+        cells = self._cells_in_columns(block.row, block.key_lines, VALUE_LINES)
+        return Block(block.row, block.key_lines, cells) if cells else block
+
+    def _aligned_blocks(self, blocks: list[Block]) -> list[Block]:
+        """The blocks of a stacked table, whose labels have one width."""
+        labels = [
+            f"{self._label(group)}:"
+            for block in blocks
+            if block.differs
+            for group in self._holders(block.row, *self._columns).values()
+        ]
+        labels_px = max(map(self._padded_px, labels), default=0)
+        aligned_blocks = []
+        for block in blocks:
+            row, key_lines = block.row, block.key_lines
+            if block.differs:
+                aligned_blocks.append(self._stacked_block(row, key_lines, labels_px))
+            else:
+                aligned_blocks.append(Block(row, key_lines, block.cells[:1]))
+        return aligned_blocks
 
     def _holders(self, row: KeyRow, *groups: list[ServerId]) -> dict[int, list[ServerId]]:
         """The servers of these groups, by the number of their value."""
@@ -239,19 +285,31 @@ class StoreLayout:
         label = value["label"]
         return self._padded_px("", label) if value["is_bold"] else self._padded_px(label)
 
-    def _cells_in_columns(self, row: KeyRow, key_lines: list[str]) -> list[Cell]:
-        """A cell for each column, or none if they don't fit."""
+    def _cells_in_columns(self, row: KeyRow, key_lines: list[str], lines: int = 1) -> list[Cell]:
+        """A cell for each column, or none if they don't fit in this many lines."""
         is_beside_key = self._padded_px(key_lines[-1]) <= self._keys_px
         line = len(key_lines) - 1 if is_beside_key else len(key_lines)
         cells = []
         for column, group in enumerate(self._columns):
             number, *other_numbers = self._holders(row, group)
             value = row["values"][number]
-            if other_numbers or self._value_px(value) > self._column_px:
+            parts = self._column_lines(value, lines)
+            if other_numbers or not parts:
                 return []
             left = self._column_left(column)
-            cells.append(Cell(number, left, self._column_px, line, [value["label"]]))
+            cells.append(Cell(number, left, self._column_px, line, parts))
         return cells
+
+    def _column_lines(self, value: StoreValue, lines: int) -> list[str]:
+        """The value's lines in a column, or none if it needs more or a word would be split."""
+        if self._value_px(value) <= self._column_px:
+            return [value["label"]]
+        if lines == 1:
+            return []
+        width = self._column_px - 2 * PADDING_PX
+        parts = self._space.wrap(value["label"], width, is_bold=value["is_bold"])
+        has_whole_words = " ".join(parts).split() == value["label"].split()
+        return parts if has_whole_words and len(parts) <= lines else []
 
     def _merged_cells(self, row: KeyRow, key_lines: list[str]) -> list[Cell]:
         """One cell across all columns, or none unless they agree and it fits beside the key."""
@@ -261,9 +319,9 @@ class StoreLayout:
             return []
         return [Cell(0, left, self._table_px - left, len(key_lines) - 1, [value["label"]])]
 
-    def _stacked_block(self, row: KeyRow, key_lines: list[str]) -> Block:
+    def _stacked_block(self, row: KeyRow, key_lines: list[str], labels_px: float = 0) -> Block:
         """The values get fewer lines if the block would take most of the others' room."""
-        block = self._stack(row, key_lines, VALUE_LINES)
+        block = self._stack(row, key_lines, VALUE_LINES, labels_px)
         # In a narrow table, fewer lines would show too little of a value.
         is_narrow = self._table_px < NARROW_TABLE_EM * self._space.text_px
         if self._chosen_keys or is_narrow or len(self._stores.all) == 1:
@@ -273,16 +331,20 @@ class StoreLayout:
         min_lines = 1 if len(beginnings) == len(row["values"]) else 2
         for value_lines in reversed(range(min_lines, VALUE_LINES)):
             if 2 * block.lines > self._lines_per_table * self._table_count:
-                block = self._stack(row, key_lines, value_lines)
+                block = self._stack(row, key_lines, value_lines, labels_px)
         return block
 
-    def _stack(self, row: KeyRow, key_lines: list[str], value_lines: int) -> Block:
+    def _stack(
+        self, row: KeyRow, key_lines: list[str], value_lines: int, labels_px: float
+    ) -> Block:
         """Each value once, below the key. If there are several, their servers stand before them."""
         holders = self._holders(row, *self._columns)
         prefixes = [""]
         if len(holders) > 1:
-            prefixes = [f"{self._names(group)}:" for group in holders.values()]
-        left = max(map(self._padded_px, prefixes))
+            # Keys are chosen before the labels have a width, and "stale" must not keep one out.
+            describe = self._label if labels_px else self._names
+            prefixes = [f"{describe(group)}:" for group in holders.values()]
+        left = labels_px or max(map(self._padded_px, prefixes))
         width = self._table_px - left
         values = [row["values"][number] for number in holders]
         texts = self._cut_values(values, width - 2 * PADDING_PX, value_lines)
@@ -312,15 +374,18 @@ class StoreLayout:
         space = self._space
         shapes: list[Shape] = []
         bottom = 0.0
-        for table_number, table in enumerate(self._split_into_tables(sorted(blocks, key=_order))):
+        for table_number, table in enumerate(self._tables(blocks)):
             left = MARGIN_PX + table_number * (self._table_px + TABLE_GAP_PX)
-            headings = list(self._headings(left))
-            shapes += self._texts(["key"], left, 0, "soft")
-            # A busy run shows other keys in each frame, so there the headings would blink.
-            if self._is_busy or not _would_headings_mislead(table):
+            top = 0.0
+            if not self.is_stacked:
+                headings = [*self._texts(["key"], left, 0, "soft"), *self._headings(left)]
                 shapes += headings
-            top = max(text.y for text in headings) + space.line_px / 2
+                top = max(text.y for text in headings) + space.line_px / 2
+            first_equal = next((block for block in table if not block.differs), None)
             for block in table:
+                if self.is_stacked and block is first_equal:
+                    shapes += self._texts([AGREEMENT], left, top, "soft")
+                    top += space.line_px
                 shapes += self._block_shapes(block, left, top)
                 top += block.lines * space.line_px
             bottom = max(bottom, top + PADDING_PX)
@@ -340,13 +405,9 @@ class StoreLayout:
             yield Text(left + PADDING_PX, y, space.text_px, words, strong, colour)
 
     def _headings(self, left: float) -> Iterator[Text]:
-        stale_servers = set(self._stores.servers_in("stale"))
         diverged_servers = set(self._stores.servers_in("diverged"))
         for column, group in enumerate(self._columns):
-            words = self._names(group)
-            if stale_servers.issuperset(group):
-                words += " stale"
-            lines = self._space.wrap(words, self._column_px - PADDING_PX)
+            lines = self._space.wrap(self._label(group), self._column_px - PADDING_PX)
             colour = "bad" if diverged_servers.issuperset(group) else "ink"
             yield from self._texts(lines, left + self._column_left(column), 0, colour)
 
@@ -370,7 +431,7 @@ class StoreLayout:
 
     def _agreement_note(self, block: Block, left: float, top: float) -> Iterator[Text]:
         """After a value that is written once for several columns, or the last would look empty."""
-        if len(block.cells) > 1 or len(self._columns) == 1 or self._is_busy:
+        if len(block.cells) > 1 or len(self._columns) == 1 or self._is_busy or self.is_stacked:
             return
         (cell,) = block.cells
         x = cell.left + self._value_px(block.row["values"][0])
@@ -395,10 +456,17 @@ class StoreLayout:
         return f"Not shown: {counted(omitted_count, 'key')}{verdict}." if omitted_count else ""
 
 
-def _would_headings_mislead(table: list[Block]) -> bool:
-    """Whether all differences are stacked, and so would seem to belong to the wrong heading."""
-    differences = [block for block in table if len(block.row["values"]) > 1]
-    return bool(differences) and all(block.cells[0].holders for block in differences)
+def _split_into_tables(blocks: list[Block], lines: int) -> list[list[Block]]:
+    """The blocks, divided among as many tables of this height as they need."""
+    tables: list[list[Block]] = []
+    free_lines = 0
+    for block in blocks:
+        if block.lines > free_lines:
+            tables.append([])
+            free_lines = lines
+        tables[-1].append(block)
+        free_lines -= block.lines
+    return tables
 
 
 def _hover(value: StoreValue) -> str:

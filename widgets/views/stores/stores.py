@@ -23,7 +23,7 @@ from widgets.text.quorums import shown_configuration
 RECENT_ENTRIES = 100
 """How far back a log is searched for writes, so that the cost of a frame is bounded."""
 MAX_TOP_KEYS = 30
-"""The most keys that a table moves to its top. More would only look like a list out of order."""
+"""The most keys that move to the top of columns. More would look like a list out of order."""
 
 Condition: TypeAlias = Literal["current", "behind", "stale", "diverged", "crashed"]
 """The state of a store compared with the others.

@@ -13,6 +13,7 @@ export const STORES = {
   key: "key",
   stale: "stale",
   same: "same",
+  agreement: "These keys agree:",
   newest: "newest",
   aboutNewest: "The newest value of each key. Pause to see which servers have it.",
   /**

@@ -96,6 +96,36 @@ def test_lasting_differences_come_first_but_no_row_jumps_while_the_run_plays():
     assert paused_keys(reach=1, overflows=True) == ["key3", "key20", "key38"]
 
 
+def test_a_stacked_table_lists_any_number_of_differing_keys_first():
+    cluster = Cluster(size=3, pre_vote=True)
+    keys = [f"key{number}" for number in range(70)]
+    for key in keys[::2]:
+        cluster.client().set(key, 1)
+    cluster.run_for(200)
+    cluster.isolate(cluster.followers[0])
+    for key in keys[1::2]:
+        cluster.client().set(key, 1)
+    table = KvTable()
+    table.handle_locally({"type": "ShowKeys", **FIRST_REQUEST, "reach": 40, "is_stacked": True})
+    assert keys_of(play(table, cluster, 10)[-1]) == keys[1::2] + keys[::2]
+
+
+def test_a_playing_plot_stays_stacked_until_the_stores_agree():
+    cluster = Cluster(size=3, pre_vote=True)
+    cluster.isolate("S3")
+    plot = PanelFigure(Stores())
+
+    def has_headings_after(value: str) -> bool:
+        cluster.client().set("note", value)
+        cluster.run_for(500)
+        plot.update(Frame(view=cluster.view, lab=LabState(playing=True)), None)
+        return "key" in plot.figure.data[-1].text
+
+    assert list(map(has_headings_after, ["a", "long " * 60, "b"])) == [True, False, False]
+    cluster.heal()
+    assert has_headings_after("c")
+
+
 def test_the_usual_lag_moves_nothing_in_a_playing_plot():
     cluster = Cluster(seed=3)
     cluster.start_workload(rate=100, keys=6)

@@ -36,7 +36,7 @@ from widgets.figures.commit_index import (
     step_line,
 )
 from widgets.figures.panels import pale
-from widgets.models.series import OperationSpan, TimelineSeries, series_of
+from widgets.models.series import OperationSpan, Step, TimelineSeries, series_of
 from widgets.palette import term_colour, term_tint
 from widgets.text.labels import commit_title
 from widgets.views.commit_plot.commit_labels import labels_px
@@ -103,6 +103,8 @@ def timeline(run: Run) -> Figure:
             point_trace(point for point in drawing.points if point.y < lanes_end),
             *commit_traces(series, end_ms, run.view.leader),
             *wait_traces(operations, end_ms),
+            # These come last, so that their number does not move the other traces in `data`.
+            *leadership_traces(series, end_ms),
         ],
         "",
         height=height_px + 80,
@@ -218,23 +220,32 @@ def highest_commit(series: TimelineSeries) -> int:
     )
 
 
+def commit_steps(series: TimelineSeries, end_ms: float) -> dict[str, list[Step]]:
+    return {
+        name: server.with_extremes(server.commits.steps, end_ms)
+        for name, server in series.servers.items()
+    }
+
+
 def commit_traces(
     series: TimelineSeries, end_ms: float, leader: str | None
 ) -> Iterator[go.Scatter]:
     """Each server's commit index, in the style of the figure `commit_index`."""
-    steps = {
-        name: server.with_extremes(server.commits.steps, end_ms)
-        for name, server in series.servers.items()
-    }
-    lines = {name: step_line(steps[name], end_ms) for name in steps}
-    leaders = leader_traces(leader_lines(steps, commit_lanes(series, 0, end_ms)), (0, end_ms))
+    lines = {name: step_line(steps, end_ms) for name, steps in commit_steps(series, end_ms).items()}
     high = max(highest_commit(series), 1)
     labels = server_labels(lines, (0, high), high / PANEL_PX)
     rings = restart_rings(lines)
-    for trace in (*server_traces(lines, lines[leader] if leader else []), *leaders, rings, labels):
+    for trace in (*server_traces(lines, lines[leader] if leader else []), rings, labels):
         yield go.Scatter(
             trace.style | trace.data, name=trace.name, yaxis="y2", showlegend=trace is rings
         )
+
+
+def leadership_traces(series: TimelineSeries, end_ms: float) -> Iterator[go.Scatter]:
+    """The leaders' commit indexes, in the colours of their terms."""
+    leaders = leader_lines(commit_steps(series, end_ms), commit_lanes(series, 0, end_ms))
+    for trace in leader_traces(leaders, (0, end_ms)):
+        yield go.Scatter(trace.style | trace.data, name=trace.name, yaxis="y2", showlegend=False)
 
 
 def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.Scatter]:

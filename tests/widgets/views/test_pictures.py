@@ -30,7 +30,7 @@ from widgets.views.log.logs import extent
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
 from widgets.views.stores.differing_fields import ABSENT
-from widgets.views.stores.store_layout import StoreLayout
+from widgets.views.stores.store_layout import AGREEMENT, StoreLayout
 from widgets.views.stores.store_rows import remark
 from widgets.views.stores.stores import StoreKeys
 from widgets.views.svg import INK
@@ -404,3 +404,19 @@ def test_a_key_that_does_not_fit_does_not_keep_out_smaller_ones():
 def test_a_key_wraps_after_its_separators(separator):
     lines = Space(410, 11, 8).wrap(f"20260417{separator}" * 6, 100)
     assert lines == [f"20260417{separator}"] * 6
+
+
+def test_a_busy_picture_does_not_say_that_a_key_agrees_while_a_follower_lacks_its_value():
+    cluster = Cluster(size=3, pre_vote=True)
+    client = cluster.client()
+    client.set("city", "Oslo")
+    client.set("lock", "free")
+    cluster.run_for(200)
+    cluster.isolate(cluster.followers[0])
+    client.set("note", "long " * 20)
+    client.set("lock", "held")
+    cluster.run_for(500)
+    client.set("lock", "free")  # Only the leader and the stale server have this value now.
+    layout = StoreLayout(followed(cluster.view), Space(300, 11, 20), is_busy=True)
+    words = [text.words for text in layout.picture.texts]
+    assert words.index("lock") < words.index(AGREEMENT) < words.index("city")

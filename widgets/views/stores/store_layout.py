@@ -221,11 +221,15 @@ class StoreLayout:
         """The blocks of each table, in order. The tables grow by the lines that stacking adds."""
         blocks = sorted(blocks, key=_order)
         if self.is_stacked:
-            blocks.sort(key=lambda block: not block.differs)
+            blocks.sort(key=self._all_servers_agree)
         lines = self._lines_per_table
         while len(tables := _split_into_tables(blocks, lines)) > self._table_count:
             lines += 1
         return tables
+
+    def _all_servers_agree(self, block: Block) -> bool:
+        """The cells can't tell, since a busy run leaves out the values of followers that lag."""
+        return not self._stores.differs(block.row["key"])
 
     # ---- blocks
 
@@ -381,7 +385,7 @@ class StoreLayout:
                 headings = [*self._texts(["key"], left, 0, "soft"), *self._headings(left)]
                 shapes += headings
                 top = max(text.y for text in headings) + space.line_px / 2
-            first_equal = next((block for block in table if not block.differs), None)
+            first_equal = next(filter(self._all_servers_agree, table), None)
             for block in table:
                 if self.is_stacked and block is first_equal:
                     shapes += self._texts([AGREEMENT], left, top, "soft")

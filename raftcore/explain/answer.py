@@ -120,7 +120,11 @@ def _faults_text(view: ClusterView, diagnosis: Diagnosis) -> str:
         obstacles = [obstacle for obstacle in diagnosis.obstacles if obstacle not in client_links]
         servers_text = _faults_text(view, replace(diagnosis, obstacles=obstacles))
         return join_sentences(servers_text, f"{join_clauses(_link_clauses(view, client_links))}.")
-    clauses += _link_clauses(view, links)
+    if diagnosis.outlook is Outlook.LEADER_OUT_OF_REACH and len(diagnosis.leaders) == 1:
+        # The leader works, so it is the other servers that are cut off.
+        clauses += _clauses(view, [_from_sender(view, link) for link in links])
+    else:
+        clauses += _link_clauses(view, links)
     if not clauses:
         return ""
     text = join_clauses(clauses)
@@ -177,7 +181,7 @@ def _link_clauses(view: ClusterView, links: list[Obstacle]) -> list[str]:
 
 
 def _from_sender(view: ClusterView, link: Obstacle) -> Obstacle:
-    if (link.peer, link.address) in view.cut_ms:
+    if (link.peer, link.address) in view.cut_ms and not is_cut_both_ways(view, link):
         return Obstacle(link.kind, link.peer, link.address)
     return link
 

@@ -91,7 +91,7 @@ def test_a_learner_counts():
 def test_the_error_names_a_missing_majority():
     cluster = converged_cluster(size=3)
     cluster.crash(*cluster.followers)
-    with pytest.raises(ConditionNotReached, match=r"majority.*crashed"):
+    with pytest.raises(ConditionNotReached, match=r"crashed.*majority"):
         cluster.run_until_converged(1_000)
 
 
@@ -135,7 +135,7 @@ def test_a_transfer_must_succeed_or_be_cancelled(config, is_target_down: bool):
     cluster.transfer_leadership(target)
     if is_target_down:
         cluster.crash(target)
-        with pytest.raises(ConditionNotReached, match=f"transfer.*{target} has crashed"):
+        with pytest.raises(ConditionNotReached, match=f"{target} has crashed.*transfer"):
             cluster.run_until_converged(50)
     assert cluster.run_until_converged() == (leader if is_target_down else target)
     assert not cluster.view.servers[cluster.leader].transfer

@@ -18,7 +18,7 @@ from raftcore.trace.diff import Cursor, Difference, advance_to_difference
 from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.events import Acted, AnyEvent
 from raftcore.vocabulary.scalars import int_argument
 from widgets.play.frame import BranchInfo
 from widgets.play.notable_events import NotableEvents
@@ -190,7 +190,7 @@ class Divergence:
         self._difference: Difference | None = None
 
     def first_difference(self) -> Difference | None:
-        """The first difference; None while one run is a prefix of the other."""
+        """The first difference; None while one run is merely behind the other."""
         if self._difference is not None:
             return self._difference
         difference = advance_to_difference(*self._cursors)
@@ -199,7 +199,11 @@ class Divergence:
         is_prefix = difference.event_a is None or difference.event_b is None
         if not is_prefix:
             self._difference = difference
-        return self._difference
+            return difference
+        # Only one run has this action so far. The other may still get it, so don't keep the result.
+        is_action = isinstance(difference.event_a or difference.event_b, Acted)
+        is_due_in_both = all(branch.run.now_ms >= difference.at_ms for branch in self.branches)
+        return difference if is_action and is_due_in_both else None
 
 
 def event_at(run: Run, position: object) -> AnyEvent:

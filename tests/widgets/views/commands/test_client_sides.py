@@ -104,3 +104,10 @@ def test_a_client_whose_link_was_mended_reaches_beyond_its_region():
     cluster.submit("SET x 1", client="C2")
     cluster.set_link("C2", "S1", up=True)
     assert state_of(cluster)["reachable_servers"]["C2"] == ["S1", "S3"]
+
+
+def test_the_bar_counts_the_queued_commands_that_it_does_not_name():
+    cluster = Cluster(seed=2)
+    for city in ("Oslo", "Lima", "Rome", "Bern"):
+        cluster.submit(f"SET city {city}")
+    assert state_of(cluster)["request"]["details"] == Mentions("Bern … queued … Oslo … 2 more")

@@ -80,6 +80,16 @@ def test_the_first_difference_is_an_event_and_not_the_end_of_the_shorter_run(clu
     assert head.first_difference(head.moments) is found
 
 
+def test_an_action_in_a_paused_fork_is_a_difference_until_both_runs_have_it(cluster: Cluster):
+    fork = cluster.fork()
+    parent = Branch(1, cluster)
+    divergence = Divergence(parent, Branch(2, fork, parent, cluster.now_ms))
+    fork.crash("S1")
+    assert divergence.first_difference().at_ms == cluster.now_ms
+    cluster.crash("S1")
+    assert divergence.first_difference() is None
+
+
 def test_no_difference_is_explained_with_a_rule_that_is_off():
     cluster = Cluster(size=3, config=Config(check_quorum=True))
     cluster.run_for(1_000)

@@ -4,6 +4,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from raftcore.study.parameters import grid, labels
 from raftcore.study.published import Line
 from raftcore.vocabulary.errors import ConfigError
 from widgets.figures import distributions, sweep
@@ -162,3 +163,28 @@ def test_a_figure_says_how_many_runs_have_no_value():
         distributions(table, x="latency_ms", by="round_trip_ms"),
     ):
         assert "2 of 3 runs" in figure.to_json()
+
+
+@pytest.mark.parametrize(
+    "delays, positions",
+    [
+        ([(60, 60), (0.5, 0.5), (20, 20)], [0.5, 20, 60]),
+        ([60, 0.5, 20], [0.5, 20, 60]),
+        ([(10, 10), (10, 100)], ["10–10", "10–100"]),
+    ],
+)
+def test_only_constant_delays_are_drawn_to_scale(delays, positions):
+    table = pd.DataFrame(map(labels, grid(delay_ms=delays, latency_ms=[1])))
+    original = table.copy()
+    assert list(sweep(table, "delay_ms", "latency_ms").data[0].x) == positions
+    assert table.equals(original)
+
+
+def test_equal_series_do_not_hide_each_other():
+    table = pd.DataFrame(grid(kind=list("abcde"), size=[3, 5], cost=[1, 2]))
+    swept_lines = sweep(table, "size", "cost", by="kind").data
+    for lines in (swept_lines, distributions(table, "cost", by="kind").data):
+        assert len({line.line.dash for line in lines}) == 5
+        assert lines[0].line.dash == "solid"
+    assert len({line.marker.symbol for line in swept_lines}) == 5
+    assert all(line.marker.symbol.endswith("-open") for line in swept_lines[1:])

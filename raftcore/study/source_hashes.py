@@ -24,7 +24,9 @@ from raftcore.study.parameters import Named, Point, arguments, labels
 from raftcore.user_code.node_plugin import is_node_type
 
 
-def hash_sources(run: object, measure: object, parameters: Sequence[Point]) -> dict[str, str]:
+def hash_sources(
+    run: object, measures: Sequence[object], parameters: Sequence[Point]
+) -> dict[str, str]:
     """Hash each part of a campaign. To resume, the parts that the dataset has too must be equal.
 
     Named values and nodes among the parameters are hashed too, since columns show only their names.
@@ -37,7 +39,7 @@ def hash_sources(run: object, measure: object, parameters: Sequence[Point]) -> d
     }
     texts |= {
         "run": _describe(run),
-        "measure": _describe(measure),
+        "measure": ", ".join(map(_describe, measures)),
         "parameters": ", ".join(sorted(parameters[0])),
     }
     return {name: sha256(ascii(text).encode()).hexdigest() for name, text in texts.items()}

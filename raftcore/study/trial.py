@@ -42,7 +42,7 @@ class Row(Struct, frozen=True):
     """The result of a job.
 
     Attributes:
-        measures: What `measure` returned, or None after an exception.
+        measures: What the measures returned, or None after an exception.
         failure: The text of the exception or of the first violation, if there was one.
         scenario: The JSON of a scenario that reproduces the failure.
     """
@@ -57,7 +57,7 @@ class Trial(Struct, frozen=True):
     """The work that a campaign does for each job. A run fails after `limit_s` of processor time."""
 
     run: Run
-    measure: Measure
+    measures: tuple[Measure, ...]
     points: tuple[Point, ...]
     limit_s: float
 
@@ -68,12 +68,15 @@ class Trial(Struct, frozen=True):
         """
         point = arguments(self.points[job.point])
         cluster: Cluster | None = None
-        measures: object = None
+        results: list[object] = []
         violation = None
         try:
             cluster = limited(partial(self.run, **point), self.limit_s, "the run")(job.seed)
             if isinstance(cluster, Cluster):  # otherwise, ConfigError is raised below
-                measures = limited(self.measure, self.limit_s, "the measure")(cluster)
+                results = [
+                    limited(measure, self.limit_s, "the measure")(cluster)
+                    for measure in self.measures
+                ]
                 violation = _first_violation(cluster)
         except Exception as error:  # noqa: BLE001  it becomes a row
             cluster = cluster or _cluster_in(error)  # if `run` raised, it returned no cluster
@@ -88,10 +91,24 @@ class Trial(Struct, frozen=True):
             )
         return Row(
             job,
-            _check_measures(measures, (*OWN_COLUMNS, *point)),
+            _merged_cells(results, (*OWN_COLUMNS, *point)),
             violation,
             _scenario(cluster) if violation else None,
         )
+
+
+def _merged_cells(results: list[object], other_columns: Collection[str]) -> dict[str, Value]:
+    """The cells of all measures, which may share a name such as `new_terms`. Raises ConfigError."""
+    cells: dict[str, Value] = {}
+    for result in results:
+        for name, value in _check_measures(result, other_columns).items():
+            if name in cells and cells[name] != value:
+                warnings.warn(
+                    f"Several measures return {name}, and the table has only the last one's value.",
+                    stacklevel=1,
+                )
+            cells[name] = value
+    return cells
 
 
 def _check_measures(measures: object, other_columns: Collection[str]) -> dict[str, Value]:

@@ -24,6 +24,6 @@ class LosesFirstCall(Executor):
 
 
 def test_a_lost_job_runs_again_on_an_executor_that_remembers_calls():
-    queue = JobQueue(LosesFirstCall(), pack_trial(crash_leader, downtime, NO_PARAMETERS, 60))
+    queue = JobQueue(LosesFirstCall(), pack_trial(crash_leader, [downtime], NO_PARAMETERS, 60))
     [row] = queue.results([Job(0, 1)])
     assert row.failure is None

@@ -358,6 +358,10 @@ def test_points_at_which_every_run_fails_do_not_end_a_sweep(
     "run, measure, sentence",
     [
         (3, outcome, "run=3 must be a function"),
+        (first_election, 3, "measure=3"),
+        (first_election, [], "measure="),
+        (first_election, [outcome, "traffic"], "measure="),
+        (first_election, [outcome, lambda _cluster: 1], "measure must return a dictionary"),
         (lambda seed: seed, outcome, r"run\(\d+\) must return the cluster"),
         (first_election, lambda cluster: cluster.now_ms, "measure must return a dictionary"),
         (

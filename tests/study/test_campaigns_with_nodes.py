@@ -57,7 +57,7 @@ def test_a_changed_method_of_a_node_is_noticed(nodes):
 
     first, same, changed = (
         hash_sources(
-            print, print, grid(node=nodes(type("Mine", (PlainRaft,), {"on_timer": method})))
+            print, [print], grid(node=nodes(type("Mine", (PlainRaft,), {"on_timer": method})))
         )
         for method in (one, one, other)
     )

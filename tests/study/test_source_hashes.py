@@ -24,7 +24,7 @@ SCRIPTS = {
 
 
 def hashes_of(run: object) -> dict[str, str]:
-    return hash_sources(run, print, [{}])
+    return hash_sources(run, [print], [{}])
 
 
 @pytest.fixture
@@ -49,12 +49,12 @@ def test_a_changed_text_is_noticed(run_of, script: str):
 
 def test_a_changed_value_behind_a_name_is_noticed():
     one, same, other = (
-        hash_sources(print, print, grid(network={"bad": {"loss": loss}}))
+        hash_sources(print, [print], grid(network={"bad": {"loss": loss}}))
         for loss in (0.1, 0.1, 0.2)
     )
     assert one == same != other
-    assert hash_sources(print, print, grid(a=[1], b=[2])) == hash_sources(
-        print, print, grid(b=[2], a=[1])
+    assert hash_sources(print, [print], grid(a=[1], b=[2])) == hash_sources(
+        print, [print], grid(b=[2], a=[1])
     )
 
 
@@ -78,4 +78,4 @@ def test_values_with_the_same_summary_have_different_hashes():
         )
         for server in ("S1", "S2")
     )
-    assert hash_sources(one, None, [{}]) != hash_sources(other, None, [{}])
+    assert hash_sources(one, [], [{}]) != hash_sources(other, [], [{}])

@@ -152,6 +152,8 @@ def test_studies_page_examples_run(tmp_path, monkeypatch):
             exec(re.sub(r"\b(seeds|continuations)=\d+", r"\1=2, executor=process", example), names)
     assert len(names["table"]) == 2
     assert names["table"]["failure"].isna().all()
+    assert set(names["lossy"]["config"]) == {"Config()", "PRODUCTION"}
+    assert names["lossy"]["failure"].isna().all()
 
 
 @pytest.mark.slow

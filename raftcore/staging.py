@@ -4,7 +4,7 @@ The labs describe these runs down to the millisecond and the winner of an electi
 one step here can make their texts false.
 """
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable
 from random import Random
 
 from msgspec.structs import replace
@@ -16,7 +16,7 @@ from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.initial_logs import count_servers
+from raftcore.vocabulary.initial_logs import AnyLogs, count_servers
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.validation import as_ordered_list
 
@@ -115,9 +115,7 @@ def led_by_s1(size: int = 5, config: Config = PRODUCTION) -> Cluster:
 
 
 @public_function
-def with_logs(
-    seed: int, logs: Mapping[ServerId, str], config: Config, rules: Rules | None = None
-) -> Cluster:
+def with_logs(seed: int, logs: AnyLogs, config: Config, rules: Rules | None = None) -> Cluster:
     """A cluster whose servers have just started with these logs.
 
     Args:
@@ -133,7 +131,7 @@ def with_logs(
 
 @public_function
 def by_hand(
-    logs: Mapping[ServerId, str],
+    logs: AnyLogs,
     senders: Iterable[ServerId] = (),
     *,
     rules: Rules | None = None,

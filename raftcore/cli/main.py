@@ -58,11 +58,13 @@ def _run(words: Sequence[str]) -> int:
     # Without a command, `open` is meant, as in `raft-lab --port 9000`.
     if not words or (words[0].startswith("-") and words[0] not in ("-h", "--help", "--version")):
         words = ["open", *words]
-    if words[0] in LIVE_COMMANDS:
+    if words[0] in LIVE_COMMANDS or words[0] in VERBS:
         raise ConfigError(f"{words[0]} is a command of live mode; use raft-lab live {words[0]}")
     if words[0] == "live":
         parser = _live_parser()
         words = words[1:] or ["--help"]
+        if words[0] in VERBS:  # in capitals, as the lab spells it
+            words = [words[0].lower(), *words[1:]]
     else:
         parser = _lab_parser(words[0])
     args, unknown_words = parser.parse_known_args(words)

@@ -45,8 +45,8 @@ from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.server_names import AnyServer, plain_name, plain_names
-from raftcore.vocabulary.validation import check_server_arguments, sorted_names
+from raftcore.vocabulary.server_names import AnyServer, AnyServers, plain_name, plain_names
+from raftcore.vocabulary.validation import check_server_arguments, flatten_groups, sorted_names
 from raftcore.workers import pack
 
 START_LIMIT_S = 30.0
@@ -238,21 +238,21 @@ class LiveCluster(LiveRun):
                 f"the other servers are running, but {error}", RuntimeWarning, stacklevel=5
             )
 
-    def crash(self, *servers: "AnyServer", power_loss: bool = True) -> None:
+    def crash(self, *servers: "AnyServers", power_loss: bool = True) -> None:
         """Kill the processes of one or more servers (SIGKILL).
 
         Args:
-            *servers: Their names. If one is unknown, no server is killed.
+            *servers: Their names, or a list. If one is unknown, no server is killed.
             power_loss: Has no effect, since the machine keeps running.
         """
-        check_server_arguments("crash", servers)
-        names = [plain_name(server) for server in servers]
+        names = flatten_groups(servers)
+        check_server_arguments("crash", names)
         self.kill(*names)
 
-    def restart(self, *servers: "AnyServer") -> None:
+    def restart(self, *servers: "AnyServers") -> None:
         """Start one or more crashed servers from their disks."""
-        check_server_arguments("restart", servers)
-        names = [plain_name(server) for server in servers]
+        names = flatten_groups(servers)
+        check_server_arguments("restart", names)
         self.start(*names)
 
     def kill(self, *servers: ServerId) -> None:
@@ -403,7 +403,7 @@ class LiveCluster(LiveRun):
         target: "AnyServer",
         *,
         up: bool | None = None,
-        delay_ms: tuple[float, float] | None = None,
+        delay_ms: float | tuple[float, float] | None = None,
         loss: float | None = None,
         duplication: float | None = None,
         reordering: float | None = None,
@@ -414,7 +414,7 @@ class LiveCluster(LiveRun):
             source: The sending server.
             target: The receiving server.
             up: False cuts the link, and True restores it.
-            delay_ms: The shortest and the longest added delay, such as (5, 20).
+            delay_ms: The added delay: one number, or (shortest, longest).
             loss: The probability that a message is lost, from 0 to 1.
             duplication: Not supported on live links.
             reordering: Not supported on live links.

@@ -19,20 +19,18 @@ import pyarrow.parquet as pq
 from msgspec import Struct
 
 from raftcore._support.interrupts import Uninterrupted
-from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._version import __version__
 from raftcore.checks.violation import Violation
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.untyped_commands import check_untyped_commands
 from raftcore.recording.validation import check_actions, check_names
-from raftcore.vocabulary.actions import StartWorkload, Submit, client_names
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
-from raftcore.vocabulary.regions import region_of
 from raftcore.vocabulary.saved_settings import setting_names
 from raftcore.vocabulary.scenario import (
     Scenario,
     check_scenario,
+    spread_clients,
     warn_of_changed_workload,
     with_original_config,
 )
@@ -295,15 +293,9 @@ def _read_header(metadata: dict[bytes, bytes], name: str, is_intact: bool) -> He
 def _with_clients_in_first_region(scenario: Scenario) -> Scenario:
     """List the clients that release 1.2.0 put in the first region, and that would now move."""
     config = scenario.config
-    clients = {action.client for action in scenario.actions if isinstance(action, Submit)}
-    for action in scenario.actions:
-        if isinstance(action, StartWorkload):
-            clients.update(client_names(action))
     regions = dict(config.regions)
     first_region = next(iter(regions))
-    unlisted_clients = clients.difference(*regions.values())
-    moved_clients = [name for name in unlisted_clients if region_of(config, name) != first_region]
-    regions[first_region] += tuple(sorted(moved_clients, key=natural_sort_key))
+    regions[first_region] += spread_clients(scenario)
     return msgspec.structs.replace(scenario, config=config.replace(regions=regions))
 
 

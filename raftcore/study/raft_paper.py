@@ -27,7 +27,7 @@ from raftcore.vocabulary.actions import Crash, StartNemesis
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from raftcore.vocabulary.initial_logs import FIGURE_7, count_servers
+from raftcore.vocabulary.initial_logs import FIGURE_7, AnyLogs, count_servers
 from raftcore.vocabulary.messages import AppendEntriesReply
 from raftcore.vocabulary.public import public_function, public_module
 from raftcore.vocabulary.regions import distance_ms
@@ -94,7 +94,7 @@ def crash_leader(
     seed: int,
     timeout_ms: tuple[float, float] = (150.0, 300.0),
     config: Config = PAPER_NETWORK,
-    logs: Mapping[ServerId, str] = TWO_CANNOT_WIN,
+    logs: AnyLogs = TWO_CANNOT_WIN,
     *,
     limit_ms: float = 1e7,
     node: AnyNode = None,

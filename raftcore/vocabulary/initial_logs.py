@@ -1,14 +1,19 @@
 """Initial logs, written as in the paper's figures: the terms of each server's entries."""
 
-from collections.abc import Mapping
+import re
+from collections.abc import Mapping, Sequence
 from itertools import pairwise
+from typing import TypeAlias
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.basic_types import Index, ServerId, Term, is_server_name
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.scalars import int_argument
+from raftcore.vocabulary.scalars import as_int, int_argument
+
+AnyLogs: TypeAlias = Mapping[ServerId, str | Sequence[int]]
+"""Each server's terms, as "1 1 2", "1, 1, 2" or [1, 1, 2]. `check_logs` gives the first form."""
 
 EXAMPLE = '{"S1": "1 1 4", "S2": "1 1"}'
 
@@ -132,17 +137,16 @@ def _terms_of(name: ServerId, log: object, size: int) -> list[Term]:
             f"logs has a log for {short_repr(name)}, but the cluster has {servers}; pass a larger "
             "size for more servers"
         )
-    # A log that is not a string becomes an invalid word, which is refused below.
-    words = log.split(maxsplit=LONGEST_LOG) if isinstance(log, str) else [""]
-    if len(words) > LONGEST_LOG:
+    numbers = _numbers_in(log)
+    if len(numbers) > LONGEST_LOG:
         raise ConfigError(
             f"the log of {name} is too long: a run can start with at most {LONGEST_LOG:,} "
             "entries in each log"
         )
-    if not all(map(_is_term, words)):
+    terms = [number for number in numbers if number is not None and 0 < number <= LATEST_TERM]
+    if len(terms) < len(numbers):
         requirement = f'the terms of its entries, from 1 to {LATEST_TERM:,}, for example "1 1 4"'
         raise ConfigError(f"the log of {name}, {short_repr(log)}, must be {requirement}")
-    terms = list(map(int, words))
     for index, (previous_term, term) in enumerate(pairwise(terms), 2):
         if term < previous_term:
             raise ConfigError(
@@ -152,10 +156,21 @@ def _terms_of(name: ServerId, log: object, size: int) -> list[Term]:
     return terms
 
 
-def _is_term(word: str) -> bool:
+def _numbers_in(log: object) -> list[int | None]:
+    """A log's numbers, with None for anything else. Reading stops once the log is too long."""
+    if isinstance(log, list | tuple):
+        return [as_int(term) for term in log[: LONGEST_LOG + 1]]
+    if not isinstance(log, str):
+        return [None]
+    text = log.strip()
+    words = re.split(r"\s*,\s*|\s+", text, maxsplit=LONGEST_LOG) if text else []
+    return [_parse_number(word) for word in words]
+
+
+def _parse_number(word: str) -> int | None:
     # The length is checked first, because `int` raises an error for thousands of digits.
     is_short_number = word.isascii() and word.isdecimal() and len(word) <= 13
-    return is_short_number and 0 < int(word) <= LATEST_TERM
+    return int(word) if is_short_number else None
 
 
 def _check_leaders(logs: Mapping[ServerId, list[Term]]) -> None:

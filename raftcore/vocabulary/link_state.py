@@ -5,7 +5,7 @@ from msgspec.structs import force_setattr
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import as_bool, check_probability, check_range
+from raftcore.vocabulary.scalars import as_bool, check_delay, check_probability
 
 
 class Link(Struct, frozen=True):
@@ -26,7 +26,7 @@ class Link(Struct, frozen=True):
 
     def __post_init__(self) -> None:
         # Numbers are stored as floats, so that 5 and 5.0 give the same trace.
-        force_setattr(self, "delay_ms", check_range("delay_ms", self.delay_ms, minimum=0.0))
+        force_setattr(self, "delay_ms", check_delay(self.delay_ms))
         for name in ("loss", "duplication", "reordering"):
             force_setattr(self, name, check_probability(name, getattr(self, name)))
         up = as_bool(self.up)

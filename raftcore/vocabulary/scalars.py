@@ -123,6 +123,19 @@ def check_count(name: str, value: object) -> int:
     return count
 
 
+def check_delay(delay_ms: object) -> tuple[float, float]:
+    """The shortest and the longest delay, given both or one number. Raises ConfigError."""
+    if isinstance(delay_ms, tuple | list):
+        return check_range("delay_ms", delay_ms, minimum=0.0)
+    constant_ms = as_float(delay_ms)
+    if constant_ms is None or not 0 <= constant_ms <= LONGEST_MS:
+        raise ConfigError(
+            f"delay_ms={short_repr(delay_ms)} must be a number of milliseconds from 0 to "
+            f"{LONGEST_MS:g}, or a pair of numbers: (shortest, longest)"
+        )
+    return constant_ms, constant_ms
+
+
 def check_range(name: str, bounds: object, minimum: float) -> tuple[float, float]:
     """The bounds as floats.
 

@@ -14,6 +14,7 @@ from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import asdict, force_setattr, replace
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.reprs import BriefTuple, numbered_lines, short_repr, shortened, summary
 from raftcore.vocabulary.actions import (
     ACTION_TYPES,
@@ -22,11 +23,13 @@ from raftcore.vocabulary.actions import (
     CreateServer,
     SetConfig,
     StartWorkload,
+    Submit,
     changed_config,
     check_action,
+    client_names,
     given_fields,
 )
-from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
+from raftcore.vocabulary.basic_types import ClientId, ServerId, Term, is_server_name
 from raftcore.vocabulary.config import Config, check_config
 from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
@@ -34,7 +37,7 @@ from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.regions import check_placement
+from raftcore.vocabulary.regions import LOCAL_DELAY_MS, check_placement, region_of
 from raftcore.vocabulary.saved_settings import original_config, setting_names
 from raftcore.vocabulary.scalars import as_float, int_argument
 from raftcore.vocabulary.server_names import store_plain_names
@@ -284,7 +287,9 @@ class Scenario(
             raise FileError(
                 f"{path} is larger than {LARGEST_FILE:,} bytes, which is too large for a scenario"
             )
-        return cls.from_json(text, str(path))
+        scenario = cls.from_json(text, str(path))
+        _warn_of_moved_clients(scenario, str(path))
+        return scenario
 
 
 def number_gestures(gestures: Iterable[object]) -> tuple[int, ...] | UnsetType:
@@ -443,6 +448,35 @@ def warn_of_changed_workload(scenario: Scenario, name: str) -> None:
             "Recorded events and tables are still right, but repeating or forking the run now "
             "gives a different one; to get the original, use the release that saved it",
             stacklevel=1,
+        )
+
+
+def spread_clients(scenario: Scenario) -> tuple[ClientId, ...]:
+    """The unlisted clients outside the first region, which is where release 1.2.0 put them."""
+    config = scenario.config
+    if not config.regions:
+        return ()
+    clients = {action.client for action in scenario.actions if isinstance(action, Submit)}
+    for action in scenario.actions:
+        if isinstance(action, StartWorkload):
+            clients.update(client_names(action))
+    regions = dict(config.regions)
+    first_region = next(iter(regions))
+    unlisted_clients = clients.difference(*regions.values())
+    moved_clients = [name for name in unlisted_clients if region_of(config, name) != first_region]
+    return tuple(sorted(moved_clients, key=natural_sort_key))
+
+
+def _warn_of_moved_clients(scenario: Scenario, name: str) -> None:
+    # A file does not name its release, but the local delay became the default only after 1.2.0.
+    if scenario.config.delay_ms == LOCAL_DELAY_MS:
+        return
+    if clients := spread_clients(scenario):
+        warnings.warn(
+            f"if release 1.2.0 saved {name}, it now gives a different run: that release put "
+            f"{shortened(', '.join(clients))} in the first region. To keep a client there, list "
+            "it in the file's regions. Files of later releases are not affected",
+            stacklevel=4,
         )
 
 

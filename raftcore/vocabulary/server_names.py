@@ -1,5 +1,7 @@
 """Lets users pass a server or a client in place of its name. The engine only ever sees names."""
 
+from collections.abc import Sequence
+from collections.abc import Set as AbstractSet
 from typing import Any, TypeAlias
 
 from msgspec import Struct
@@ -43,6 +45,9 @@ AnyServer: TypeAlias = ServerId | Named | None
 None is included so that type checkers accept `cluster.crash(cluster.leader)`. Passing None raises
 ServerNotFound.
 """
+
+AnyServers: TypeAlias = AnyServer | Sequence[AnyServer] | AbstractSet[AnyServer]
+"""One server, or a group of them."""
 
 
 def plain_name(value: Any) -> Any:

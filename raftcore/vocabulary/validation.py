@@ -175,6 +175,21 @@ def as_group(names: object) -> tuple[Address, ...]:
     return tuple(sorted(members, key=str)) if isinstance(names, AbstractSet) else members
 
 
+def flatten_groups(servers: tuple[object, ...]) -> tuple[Address, ...]:
+    """The names in arguments that are each a server or a group of servers.
+
+    >>> flatten_groups(("S3", {"S2", "S1"}))
+    ('S3', 'S1', 'S2')
+    """
+    names: list[Address] = []
+    for server in servers:
+        if isinstance(server, list | tuple | AbstractSet):
+            names.extend(as_group(server))
+        else:
+            names.append(plain_name(server))
+    return tuple(names)
+
+
 def check_server_arguments(method: str, servers: tuple[object, ...]) -> None:
     """Raise ConfigError unless a method such as `crash` got separate, different names."""
     if not servers:

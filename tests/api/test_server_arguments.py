@@ -31,7 +31,9 @@ NOT_CALLED_WITH_SERVERS = (
     "raftcore.vocabulary.extension_messages",
     "raftcore.checks.violation",
 )
-NAMES_A_SERVER = re.compile(r"\b(ServerId|Address|AnyServer|AnyRules|AnyNode|AnyCommands)\b")
+NAMES_A_SERVER = re.compile(
+    r"\b(ServerId|Address|AnyServers?|AnyLogs|AnyRules|AnyNode|AnyCommands)\b"
+)
 
 
 def is_importable(path: str) -> bool:
@@ -88,7 +90,7 @@ def server_parameters() -> Iterator[Any]:
 
 def argument(annotation: str, server: object) -> object:
     """A value of this type that holds the server."""
-    if re.search(r"Mapping|dict|AnyRules|AnyNode|AnyCommands", annotation):
+    if re.search(r"Mapping|dict|AnyLogs|AnyRules|AnyNode|AnyCommands", annotation):
         return {server: "1"}
     for _ in re.findall(r"tuple|Iterable|Sequence", annotation):
         server = (server,)

@@ -31,6 +31,16 @@ def test_a_live_command_without_live_names_the_whole_command(capsys):
     assert "raft-lab live serve" in capsys.readouterr().err
 
 
+@needs_posix("real servers")
+@pytest.mark.parametrize("verb", ["set", "SET"])
+def test_a_live_verb_may_be_in_capitals(verb, monkeypatch):
+    calls = []
+    monkeypatch.setattr("raftcore.cli.live._execute", calls.append)
+    main(["live", verb, "GET", "Oslo"])
+    [args] = calls
+    assert (args.kind.__name__, args.key, args.value) == ("Set", "GET", "Oslo")
+
+
 def test_an_unknown_option_points_to_the_help_of_its_command(capsys):
     with pytest.raises(SystemExit, match="2"):
         main(["test", "--node", "my_raft.py:MyRaft", "--part", "elections"])

@@ -164,7 +164,7 @@ def test_servers_without_a_log_and_new_ones_start_empty() -> None:
         ({"logs": "1 1 4"}, "logs=.*for example"),
         ({"logs": {"S1": "1 x"}}, "S1, '1 x', .*terms"),
         ({"logs": {"S1": "0 1"}}, "the log of S1, '0 1', must be"),
-        ({"logs": {"S1": [1, 1]}}, "the log of S1, .*, must be"),
+        ({"logs": {"S1": [1, 1.5]}}, "the log of S1, .*, must be"),
         ({"term": -1}, "term=-1 must be the latest term"),
         ({"term": "7"}, "term='7' must be the latest term"),
     ],

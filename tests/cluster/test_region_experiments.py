@@ -1,5 +1,6 @@
 """With default settings, experiments with regions give what their round trips predict."""
 
+import pickle
 from pathlib import Path
 from typing import Any
 
@@ -90,3 +91,16 @@ def test_stale_reads_use_the_nearest_running_server_and_writes_the_leader():
     cluster.restart("S3")
     cluster.run_for(3_000)
     assert read_ms() < 1
+
+
+@pytest.mark.parametrize("delay_ms", [(5, 10), (10, 21)])
+def test_regions_that_are_added_later_keep_a_given_delay(delay_ms: tuple[float, float]):
+    assert Config(delay_ms=delay_ms).replace(**PLACES).delay_ms == delay_ms
+
+
+def test_regions_replace_the_default_delay_with_a_warning_only_if_it_was_given():
+    config = Config(delay_ms=(10, 20))
+    for copy in (config, config.replace(loss=0.1), pickle.loads(pickle.dumps(config))):
+        with pytest.warns(UserWarning, match="delay_ms"):
+            Cluster(config=copy, **PLACES)
+    assert pickle.loads(pickle.dumps(Config())).replace(**PLACES).delay_ms == (0.1, 0.5)

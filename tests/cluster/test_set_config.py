@@ -222,7 +222,7 @@ def test_servers_and_clients_that_come_later_use_the_new_values() -> None:
             "heartbeat_ms=50 .*shorter.*election timeout",
         ),
         ({"election_timeout_ms": (300, 150)}, "has the longer time first"),
-        ({"delay_ms": 5}, "delay_ms=5 .*pair"),
+        ({"delay_ms": -5}, "delay_ms=-5 .*pair"),
         ({"loss": 2}, "loss=2 is not a probability"),
         ({"los": 0.2}, "did you mean 'loss'"),
     ],

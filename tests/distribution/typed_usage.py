@@ -41,6 +41,15 @@ def clusters() -> None:
     assert_type(diff(cluster, cluster.recording), Difference | None)
 
 
+def argument_forms(names: list[str], terms: dict[str, list[int]]) -> None:
+    Cluster(logs=terms)
+    cluster = Cluster(delay_ms=5, logs={"S1": "1, 1, 2", "S2": [1, 1], "S3": []})
+    cluster.set_config(delay_ms=5)
+    cluster.set_link("S1", "S2", delay_ms=2.5)
+    cluster.crash(names)
+    cluster.restart([cluster.leader, cluster.servers["S2"], "S3"])
+
+
 def clients(cluster: Cluster) -> None:
     assert_type(cluster.client(), Client)
     assert_type(cluster.client().cas("city", None, "Oslo"), bool)

@@ -253,7 +253,7 @@ def is_heartbeat(event: MessageSent, target: ServerId) -> bool:
     "call,sentence",
     [
         (lambda cluster: cluster.isolate("S9"), "no server 'S9'"),
-        (lambda cluster: cluster.crash(["S1"]), r"crash\(\*\['S1'\]\)"),
+        (lambda cluster: cluster.pause(["S1"]), r"pause\(\*\['S1'\]\)"),
         (lambda cluster: cluster.set_link("S9", "S1", up=False), "no server 'S9'"),
         (
             lambda cluster: cluster.set_link("S1", "S1", up=False),

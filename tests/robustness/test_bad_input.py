@@ -162,14 +162,14 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
         "at least 0 ms",
     ),
     "delay is one number": (
-        lambda c: c.set_link("S1", "S2", delay_ms=5),
+        lambda c: c.set_link("S1", "S2", delay_ms=[5]),
         ConfigError,
-        r"delay_ms=5 must be a pair of numbers: \(shortest",
+        r"delay_ms=\[5\] must be a pair of numbers: \(shortest",
     ),
     "delay is text": (
         lambda c: c.set_link("S1", "S2", delay_ms="12"),
         ConfigError,
-        "delay_ms='12' must be a pair of numbers",
+        "delay_ms='12' must be .*a pair of numbers",
     ),
     "delay of texts": (
         lambda c: c.set_link("S1", "S2", delay_ms=("1", "2")),

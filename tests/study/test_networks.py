@@ -122,7 +122,7 @@ def test_wrong_delays_of_replies_are_refused(wrong):
         (empirical, ([5, None],)),
         (empirical, ([1, inf],)),
         (late_replies, (5,)),
-        (late_replies, ({"delay_ms": 5, "delay_quantiles": ()},)),
+        (late_replies, ({"delay_ms": -5, "delay_quantiles": ()},)),
     ],
 )
 def test_wrong_distributions_are_refused(distribution, values):

@@ -104,6 +104,7 @@ RIGHT: dict[str, tuple[Any, ...]] = {
     "every_ms": (5, 1.5),
     "duration_ms": (5, 1.5, None),
     "sync_ms": (5, 1.5),
+    "delay_ms": (5, 1.5),
     "heartbeat_ms": (5, 1.5),
     "capacity_bytes": (5, None),
     "through": (None,),

@@ -107,7 +107,7 @@ class LinearizabilityResult(Struct, frozen=True):
             return f"undecided after {self.steps:,} steps; a larger budget may decide it"
         return (
             "one order of the operations, each at a moment between its call and its answer, "
-            "explains all answers"
+            "explains all answers (reads that are marked as stale are not checked)"
         )
 
 

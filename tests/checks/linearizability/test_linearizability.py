@@ -171,6 +171,7 @@ def test_the_first_of_two_equal_unanswered_writes_may_happen_before_the_second_b
 def test_stale_reads_are_ignored() -> None:
     stale = replace(read(None, 3, 4), stale=True)
     assert verdict(wrote("1", 1, 2), stale) is Verdict.LINEARIZABLE
+    assert "stale" in check([wrote("1", 1, 2), stale]).sentence
     assert verdict(wrote("1", 1, 2), replace(stale, stale=False)) is Verdict.NOT_LINEARIZABLE
 
 

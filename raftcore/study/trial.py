@@ -6,6 +6,7 @@ A run that fails becomes a row with the scenario that reproduces it.
 import warnings
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
+from math import isnan
 from traceback import walk_tb
 from typing import TypeAlias
 
@@ -102,13 +103,18 @@ def _merged_cells(results: list[object], other_columns: Collection[str]) -> dict
     cells: dict[str, Value] = {}
     for result in results:
         for name, value in _check_measures(result, other_columns).items():
-            if name in cells and cells[name] != value:
+            if name in cells and _nan_as_none(cells[name]) != _nan_as_none(value):
                 warnings.warn(
                     f"Several measures return {name}, and the table has only the last one's value.",
                     stacklevel=1,
                 )
             cells[name] = value
     return cells
+
+
+def _nan_as_none(value: Value) -> Value:
+    """Both mean a missing value, but NaN does not even equal itself."""
+    return None if isinstance(value, float) and isnan(value) else value
 
 
 def _check_measures(measures: object, other_columns: Collection[str]) -> dict[str, Value]:

@@ -44,6 +44,12 @@ def test_measures_that_disagree_about_a_column_cause_a_warning():
     assert list(table["cost"]) == [2]
 
 
+@pytest.mark.parametrize("missing", [None, float("nan")])
+def test_measures_that_both_lack_a_value_cause_no_warning(missing):
+    table = table_of([lambda _run: {"cost": missing}, lambda _run: {"cost": float("nan")}])
+    assert table["cost"].isna().all()
+
+
 def test_a_dataset_resumes_only_with_the_same_measures(tmp_path):
     table = table_of([throughput, lambda _run: {"cost": 1}], path=tmp_path)
     assert table_of([throughput, lambda _run: {"cost": 1}], path=tmp_path).equals(table)

@@ -31,7 +31,7 @@ def test_a_live_cluster_has_the_signatures_of_a_simulated_one() -> None:
 
 def test_help_shows_no_internal_names() -> None:
     shown = pydoc.render_doc(Cluster, renderer=pydoc.plaintext)
-    assert re.search(r"crash\(self, \*servers: '?AnyServer'?, power_loss: bool = True\)", shown)
+    assert re.search(r"crash\(self, \*servers: '?AnyServers'?, power_loss: bool = True\)", shown)
     for name in ("self:", "UnsetType", "UNSET", "begin_fork", "requested_actions", "act_now"):
         assert name not in shown
 

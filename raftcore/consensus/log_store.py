@@ -9,16 +9,13 @@ from dataclasses import dataclass
 
 from raftcore.vocabulary.basic_types import Index, Term
 from raftcore.vocabulary.commands import value_bytes
+from raftcore.vocabulary.errors import LogIndexError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot
 
 NO_BATCH: tuple[Index, tuple[Entry, ...]] = (-1, ())
 """The value of `LogStore._batch` while nothing is cached."""
-
-
-class LogIndexError(IndexError):
-    """An entry past the end of the log was needed. A server that has lost entries then halts."""
 
 
 @dataclass(slots=True, init=False, eq=False, repr=False)

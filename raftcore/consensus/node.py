@@ -14,7 +14,6 @@ from raftcore._support.reprs import summary
 from raftcore.consensus import hooks
 from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.extensions.reads import confirm_rounds
-from raftcore.consensus.log_store import LogIndexError
 from raftcore.consensus.lost_entries import describe_loss
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, Ready, Saved, Stimulus
 from raftcore.consensus.ready_builder import ReadyBuilder
@@ -23,6 +22,7 @@ from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import LogIndexError
 from raftcore.vocabulary.events import AppendRefused, VoteDenied
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (

@@ -21,8 +21,7 @@ from raftcore._support.source_lines import (
     line_of,
     user_frame,
 )
-from raftcore.consensus.log_store import LogIndexError
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.errors import LogIndexError, RuleError
 
 safe_repr = partial(short_repr, limit=200)
 """Formats a value that a custom rule created.

@@ -10,13 +10,12 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore.consensus.log_store import LogIndexError
 from raftcore.consensus.lost_entries import describe_loss
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.user_code.errors import rule_error, rule_title, rule_wrapper
 from raftcore.vocabulary.basic_types import LEADER
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.errors import LogIndexError, RuleError
 from raftcore.vocabulary.messages import AppendEntriesReply
 
 

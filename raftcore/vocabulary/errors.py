@@ -43,6 +43,10 @@ class EntryNotFound(RaftLabError, IndexError):
     """The log has no entry with this index."""
 
 
+class LogIndexError(IndexError):
+    """A rule needed an entry past the end of the log. A server that has lost entries then halts."""
+
+
 class WrongTypeError(RaftLabError, TypeError):
     """An operator, such as `[]` or `in`, was given a value of the wrong type."""
 

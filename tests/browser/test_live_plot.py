@@ -32,6 +32,10 @@ LOAD_ANOTHER_PLOTLY = """async () => {
 TITLE_TOPS = """(plot) => [0, 1, 2].map((index) =>
     plot.querySelector(`.annotation[data-index="${index}"]`).getBoundingClientRect().top)"""
 
+# The leaders' lines come after the trace that marks the end of the servers' lines.
+END_OF_LINES_MS = """(figure) =>
+    figure._fullData.findLast((trace) => !trace.name.startsWith("leaders")).x[0]"""
+
 # The next drawing seems to take a minute, so the rest after it outlasts the test.
 SLOW_DOWN_ONE_DRAWING = """async () => {
     const plotly = await window.rlLoadedPlotly;
@@ -91,12 +95,7 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     zoomed = time_shown(plot)
     page.evaluate(LOAD_ANOTHER_PLOTLY)
     button(page, "play").click()
-    wait_until(
-        page,
-        lambda: (
-            plot.get_by_role("figure").evaluate("(figure) => figure._fullData.at(-1).x[0]") > 2_020
-        ),
-    )
+    wait_until(page, lambda: plot.get_by_role("figure").evaluate(END_OF_LINES_MS) > 2_020)
     assert time_shown(plot) == zoomed
 
     expect(plot.get_by_text("leads term 1").last).to_be_visible(timeout=LIMIT_MS)

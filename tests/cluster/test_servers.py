@@ -284,7 +284,7 @@ def test_an_action_on_several_servers_affects_all_or_none(cluster):
         for names, error in [
             ((), ConfigError),
             (("S1", "S1"), ConfigError),
-            ((["S1", "S2"],), ConfigError),
+            ((["S1", "S1"],), ConfigError),
             (("S1", "S4"), ServerNotFound),
             (("S1", "S3"), ControlError),
         ]:

@@ -35,12 +35,12 @@ from raftcore.cluster.cluster import Cluster, repeat_run
 from raftcore.conformance.premises import is_between_servers, premises_in
 from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS, NamedScenario
 from raftcore.conformance.script import EXPECTATIONS, Script
-from raftcore.fuzz.counterexample import Counterexample
-from raftcore.fuzz.exclusions import Exclusions
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize
-from raftcore.fuzz.random_run import RandomRun
+from raftcore.fuzz.reports.counterexample import Counterexample
+from raftcore.fuzz.reports.exclusions import Exclusions
 from raftcore.fuzz.runner import run_and_check, run_seed, with_long_timeout
+from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.fuzz.seeds import map_seeds
 from raftcore.nodes.mit import MitRaft
 from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterministic_node

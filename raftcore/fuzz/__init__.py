@@ -7,10 +7,10 @@ This module is provisional: it may change in a minor release.
 """
 
 from raftcore._support.progress_line import silent
-from raftcore.fuzz.counterexample import Counterexample
-from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.hunt import hunt
-from raftcore.fuzz.liveness_after_heal import why_not_live, why_not_live_after_heal
+from raftcore.fuzz.liveness.liveness_after_heal import why_not_live, why_not_live_after_heal
+from raftcore.fuzz.reports.counterexample import Counterexample
+from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.vocabulary.public import public_module
 
 __all__ = [

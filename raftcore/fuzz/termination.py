@@ -18,8 +18,8 @@ from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.cluster.program_state import ProgramState, describe_waits
 from raftcore.fuzz.application import SETUP_CLIENT, TERMINATION, programs_in
-from raftcore.fuzz.application_runs import STALLS_MS
-from raftcore.fuzz.liveness_after_heal import has_faults, heal_all
+from raftcore.fuzz.liveness.liveness_after_heal import has_faults, heal_all
+from raftcore.fuzz.runs.application_runs import STALLS_MS
 from raftcore.fuzz.sent_commands import sent_commands
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace

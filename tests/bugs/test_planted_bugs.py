@@ -9,8 +9,8 @@ from raftcore import Cluster, Config, Scenario
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.cluster.cluster import run_until_view
-from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.runner import run_seed
+from raftcore.fuzz.runs.guided_run import GuidedRun
 from raftcore.staging import MANUAL_ELECTIONS
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConditionNotReached

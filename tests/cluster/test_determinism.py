@@ -14,7 +14,7 @@ from helpers.samples import sample
 from helpers.seeds import seeds
 
 from raftcore import Cluster, Config, Scenario
-from raftcore.fuzz.random_run import RandomRun
+from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ControlError, RaftLabError
@@ -23,7 +23,7 @@ from raftcore.vocabulary.events import MessageSent
 PROGRAM = """
 import sys
 from hashlib import sha256
-from raftcore.fuzz.random_run import RandomRun
+from raftcore.fuzz.runs.random_run import RandomRun
 for seed in map(int, sys.argv[1:]):
     run = RandomRun(seed)
     run.run_faults(rounds=60)

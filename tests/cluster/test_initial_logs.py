@@ -16,9 +16,9 @@ from raftcore.checks import can_win
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.checks.linearizability.client_history import history
 from raftcore.fuzz import FaultMix
-from raftcore.fuzz.initial_logs import random_logs
 from raftcore.fuzz.runner import replay, run_seed
-from raftcore.fuzz.shrink import shrink
+from raftcore.fuzz.runs.initial_logs import random_logs
+from raftcore.fuzz.shrinking.shrink import shrink
 from raftcore.recording import Recording
 from raftcore.server import Server
 from raftcore.staging import by_hand, with_logs

@@ -26,7 +26,7 @@ from raftcore.cluster import cluster_checks, savepoints, simulation
 from raftcore.cluster.cluster import begin_fork, run_until_view
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
-from raftcore.fuzz.random_run import RandomRun
+from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.statemachine.store import Store
 from raftcore.trace.trace import KEYFRAME_EVERY, Trace
 from raftcore.user_code.rulebook import Rulebook

@@ -8,7 +8,8 @@ from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
 from raftcore.conformance import check_node, suite
-from raftcore.fuzz import hunt, shrink, silent
+from raftcore.fuzz import hunt, silent
+from raftcore.fuzz.shrinking import shrink
 from raftcore.vocabulary.errors import ConfigError
 
 

@@ -7,7 +7,7 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.course import QUESTIONS
 from raftcore.course.grading.exercise import PLAIN, PLAIN_FAULTS
 from raftcore.course.grading.grading_run import GradingRun
-from raftcore.fuzz.focus import FOCUSES
+from raftcore.fuzz.runs.focus import FOCUSES
 from raftcore.trace.identity import run_digest
 from raftcore.vocabulary.commands import VERBS
 

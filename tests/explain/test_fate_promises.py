@@ -17,7 +17,7 @@ from helpers.seeds import seeds
 from raftcore import Cluster, by_hand
 from raftcore.checks import Fate, can_win, committed_as, entry_fate, fate_text
 from raftcore.explain.connectivity import has_enough_support
-from raftcore.fuzz.guided_run import run_type_of
+from raftcore.fuzz.runs.guided_run import run_type_of
 from raftcore.trace.fold import apply_event
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev

@@ -11,7 +11,7 @@ from helpers.samples import sample
 from raftcore import PRODUCTION, Cluster, ConditionNotReached, UnknownOutcomeError
 from raftcore.checks import why_no_leader, why_not_committed, why_pending
 from raftcore.explain.answer import timeout_note
-from raftcore.fuzz.liveness_after_heal import check_after_heal
+from raftcore.fuzz.liveness.liveness_after_heal import check_after_heal
 from raftcore.recording import Recording
 from raftcore.staging import led_by_s1
 from raftcore.study import client_latency, commit_latency, throughput

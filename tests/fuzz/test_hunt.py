@@ -22,7 +22,7 @@ from raftcore.consensus.state import NodeState
 from raftcore.course import Tutorial
 from raftcore.fuzz import Counterexample, FaultMix, hunt, runner, silent
 from raftcore.fuzz.hunt import minimize
-from raftcore.fuzz.run_statistics import ALL_PROPERTIES
+from raftcore.fuzz.reports.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import replay
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import TimeOut

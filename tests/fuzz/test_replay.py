@@ -7,7 +7,7 @@ from raftcore import Rules, Scenario
 from raftcore.checks.violation import Violation
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import hunt, silent
-from raftcore.fuzz.counterexample import Counterexample
+from raftcore.fuzz.reports.counterexample import Counterexample
 from raftcore.fuzz.runner import replay
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import Crash, Restart

@@ -7,7 +7,7 @@ import pytest
 
 from helpers.samples import sample
 from raftcore import Cluster
-from raftcore.fuzz.random_run import RandomRun
+from raftcore.fuzz.runs.random_run import RandomRun
 
 SEEDS = range(16)
 

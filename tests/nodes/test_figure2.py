@@ -8,7 +8,7 @@ from helpers.samples import sample
 from raftcore import Cluster
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.conformance.suite import rules_of
-from raftcore.fuzz.run_statistics import RunStatistics
+from raftcore.fuzz.reports.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed
 from raftcore.nodes import MitRaft
 from raftcore.nodes.figure2.needs import Fields, checked_rules

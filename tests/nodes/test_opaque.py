@@ -13,7 +13,7 @@ from raftcore.checks.causes import NO_LEADER
 from raftcore.checks.needs import unchecked_invariants
 from raftcore.checks.violation import Violation
 from raftcore.fuzz import hunt
-from raftcore.fuzz.run_statistics import RunStatistics
+from raftcore.fuzz.reports.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed
 from raftcore.modelcheck import Bounds
 from raftcore.nodes import Opaque, Program, Snapshot

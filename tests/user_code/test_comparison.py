@@ -20,7 +20,7 @@ from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import transfer
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import hunt, silent
-from raftcore.fuzz.random_run import RandomRun
+from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.server import Server
 from raftcore.user_code import state_copy
 from raftcore.user_code.comparison import REFERENCE_RULE, difference_table

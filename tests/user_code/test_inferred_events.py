@@ -19,8 +19,8 @@ from raftcore import Cluster, Rules
 from raftcore.cluster.cluster import AnyRules
 from raftcore.consensus import election, replication
 from raftcore.consensus.state import NodeState
-from raftcore.fuzz.random_run import RandomRun
 from raftcore.fuzz.runner import run_seed
+from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.modelcheck import Bounds, explore
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
 from raftcore.vocabulary.commands import Set

@@ -7,8 +7,8 @@ import argparse
 from statistics import median
 
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.fuzz.guided_run import run_type_of
 from raftcore.fuzz.runner import run_seed, with_long_timeout
+from raftcore.fuzz.runs.guided_run import run_type_of
 
 FIRST_SEEDS = range(1_000_000, 6_000_000, 1_000_000)
 """None of them was used to tune the search."""

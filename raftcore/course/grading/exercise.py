@@ -13,7 +13,7 @@ from msgspec.structs import force_setattr, replace
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore.course.grading.suitable_rules import SUITABLE, UNSUITABLE
-from raftcore.fuzz.fault_mix import FaultMix
+from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.user_code.effects import Effects
 from raftcore.vocabulary.config import FIGURE_2, Config, check_config
 from raftcore.vocabulary.errors import ConfigError

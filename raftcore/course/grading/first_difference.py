@@ -14,7 +14,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.exercise import Exercise, RecordedCall
 from raftcore.course.grading.recorded_calls import case_of, recorded_config
 from raftcore.course.grading.suitable_rules import SUITABLE
-from raftcore.fuzz.random_run import RandomRun
+from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.user_code.rulebook import RAFT, Rulebook
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import RuleError

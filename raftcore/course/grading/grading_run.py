@@ -7,9 +7,9 @@ runs draw only from the lists below. Any change to a list, or to its order, chan
 from collections.abc import Collection
 from random import Random
 
-from raftcore.fuzz.fault_mix import FaultMix
-from raftcore.fuzz.focus import draw_focused
-from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.fuzz.runs.fault_mix import FaultMix
+from raftcore.fuzz.runs.focus import draw_focused
+from raftcore.fuzz.runs.guided_run import GuidedRun
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.config import Config
 

@@ -20,7 +20,7 @@ from raftcore.course.grading.exercise import PLAIN_FAULTS, Criterion, Exercise, 
 from raftcore.course.grading.grading_run import GradingRun
 from raftcore.course.grading.sentences import reason_of
 from raftcore.course.grading.suitable_rules import SUITABLE
-from raftcore.fuzz.fault_mix import FaultMix
+from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.user_code.comparison import RuleCall, differences
 from raftcore.user_code.guard import guarded
 from raftcore.user_code.rulebook import RAFT

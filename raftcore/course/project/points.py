@@ -26,7 +26,7 @@ from raftcore.course.project.parts import PARTS, SAFETY, weights_of
 from raftcore.course.project.tested_rules import TESTED_RULES
 from raftcore.fuzz import Counterexample, silent
 from raftcore.fuzz.failure import has_timed_out, is_endless
-from raftcore.fuzz.run_statistics import ALL_PROPERTIES
+from raftcore.fuzz.reports.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import LIVENESS
 from raftcore.nodes.mirror import WRONG_APPLY, WRONG_SAVE
 from raftcore.user_code.node_plugin import NodeType

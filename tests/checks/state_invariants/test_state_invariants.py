@@ -29,7 +29,7 @@ from raftcore.checks.state_invariants.two_state import (
 )
 from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.state import NodeState
-from raftcore.fuzz.random_run import RandomRun
+from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 

@@ -1,0 +1,1 @@
+"""Checks that a run makes progress, during its faults and after them."""

@@ -1,0 +1,1 @@
+"""Reports what a hunt tried, and what it found."""

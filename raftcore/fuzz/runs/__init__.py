@@ -1,0 +1,1 @@
+"""Generates random runs: their settings, commands and faults."""

@@ -1,0 +1,1 @@
+"""Reduces a failing run to the few actions that cause its failure."""

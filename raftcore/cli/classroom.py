@@ -28,7 +28,8 @@ from raftcore.course.classroom.formats import FORMATS, joined
 from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
 from raftcore.course.classroom.handout import notebook_bytes, write_handout
 from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
-from raftcore.course.classroom.roster import (
+from raftcore.course.classroom.tasks import Settings
+from raftcore.course.classroom.uploads import (
     check_layout,
     collect,
     places_of,
@@ -36,7 +37,6 @@ from raftcore.course.classroom.roster import (
     students_in,
     upload_at,
 )
-from raftcore.course.classroom.tasks import Settings
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.project import PARTS
 from raftcore.course.submissions.outcome import Outcome

@@ -10,9 +10,9 @@ from playwright.sync_api import Browser, Page
 
 import widgets
 from raftcore import Cluster
-from widgets.models.shapes import Space
+from widgets.view_data.shapes import Space
 from widgets.views.log.log_grid import log_state
-from widgets.views.log.log_layout import LogLayout
+from widgets.views.log.log_picture import LogLayout
 
 ORIGIN = "http://widgets.test/"
 CHOICES_OF_LAB = """async (json) => {

@@ -1,7 +1,7 @@
 """An observer of a player that keeps its frames."""
 
 from widgets.play.frame import Frame
-from widgets.play.pane import FrameObserver
+from widgets.play.frame_source import FrameObserver
 
 
 class FrameList(FrameObserver):

@@ -12,9 +12,9 @@ from raftcore import Cluster
 from raftcore.explain.connectivity import can_commit
 from raftcore.vocabulary.errors import ControlError
 from widgets import Timeline
-from widgets.models.series import series_of
-from widgets.models.window import series_from
 from widgets.play.branch import Branch
+from widgets.view_data.series import series_of
+from widgets.view_data.window import series_from
 from widgets.views.commit_plot.commit_history import BandReader
 from widgets.views.commit_plot.commit_lanes import end_of, server_periods
 from widgets.views.playback.overview import Overview

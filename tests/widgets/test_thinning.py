@@ -10,12 +10,12 @@ import pytest
 from raftcore import Cluster
 from raftcore.vocabulary.events import MessageSent, SnapshotTaken
 from widgets import figures
-from widgets.models import series
-from widgets.models.window import Window
 from widgets.page import narration, replay_data
 from widgets.page.replay_data import ValueIndex
 from widgets.play.branch import Branch
 from widgets.play.run_checker import CheckReport
+from widgets.view_data import series
+from widgets.view_data.window import Window
 from widgets.views.playback import overview
 from widgets.views.playback.playback_bar import overview_state
 

@@ -7,7 +7,7 @@ from raftcore.trace.leaderships import Leadership
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from widgets.figures.canvas import BAR_LABEL, CLEAR, RED, Span, plain
-from widgets.models.series import FaultBand, series_of
+from widgets.view_data.series import FaultBand, series_of
 from widgets.views.timeline.drawing import period as span_text
 
 

@@ -5,17 +5,8 @@ from itertools import accumulate
 
 from widgets.figures.canvas import CLEAR, GREY, RED, Props, Span, plain
 from widgets.figures.panels import SMALLEST_TEXT_PX, PlotlyTrace, Rectangle, Room, boxes, pale
-from widgets.models.series import TimelineSeries
 from widgets.palette import term_tint
-from widgets.views.commit_plot.commit_labels import (
-    ROW_PX,
-    SWATCH_PX,
-    PlacedBar,
-    lane_name,
-    place_bars,
-    place_key,
-    range_text,
-)
+from widgets.view_data.series import TimelineSeries
 from widgets.views.commit_plot.commit_lanes import (
     CommitLane,
     LanePeriod,
@@ -25,6 +16,15 @@ from widgets.views.commit_plot.commit_lanes import (
     periods_between,
     row_count,
     server_periods,
+)
+from widgets.views.commit_plot.plot_labels import (
+    ROW_PX,
+    SWATCH_PX,
+    PlacedBar,
+    lane_name,
+    place_bars,
+    place_key,
+    range_text,
 )
 
 LANE_PX = 17

@@ -15,11 +15,11 @@ from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import Figure, Span
 from widgets.figures.panels import PanelDrawing, Room, cell_table, static_figure
 from widgets.figures.shapes_panel import ShapesPanel
-from widgets.models.choices import chosen_keys
-from widgets.models.shapes import Picture, Space
 from widgets.play.frame import Frame
+from widgets.view_data.choices import chosen_keys
+from widgets.view_data.shapes import Picture, Space
 from widgets.views.stores.store_columns import WritePace
-from widgets.views.stores.store_layout import StoreLayout
+from widgets.views.stores.store_picture import StoreLayout
 from widgets.views.stores.stores import StoreKeys
 
 # The number of lines of text that the panel has room for.

@@ -17,10 +17,10 @@ from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
 from widgets.figures.panels import LEFT_PX, Panel, PanelDrawing, PlotlyTrace, Room
 from widgets.figures.value_axis import ValueAxis
-from widgets.models.samples import Measure, Sample, Sampler, failure_text, measure_title
 from widgets.palette import LINE_COLOURS
 from widgets.play.frame import Frame
 from widgets.text.format import clip
+from widgets.view_data.samples import Measure, Sample, Sampler, failure_text, measure_title
 
 Line: TypeAlias = list[tuple[float, float]]
 """Simulated milliseconds and values, with NaN for a gap."""

@@ -10,12 +10,12 @@ from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import Figure
 from widgets.figures.panels import cell_table, static_figure
 from widgets.figures.shapes_panel import ShapesPanel
-from widgets.models.choices import chosen_indexes
-from widgets.models.log_search import holds
-from widgets.models.shapes import Picture, Space
 from widgets.text.commands import command_text
 from widgets.text.format import LONGEST
-from widgets.views.log.log_layout import LogLayout
+from widgets.view_data.choices import chosen_indexes
+from widgets.view_data.log_search import holds
+from widgets.view_data.shapes import Picture, Space
+from widgets.views.log.log_picture import LogLayout
 from widgets.views.log.logs import with_saved_logs
 
 # The number of lines of text that the panel has room for.

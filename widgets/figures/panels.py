@@ -24,8 +24,8 @@ from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
 from widgets.figures.value_axis import ValueAxis
-from widgets.models.samples import Sample
 from widgets.play.frame import Frame
+from widgets.view_data.samples import Sample
 
 TITLE_PX = 22
 AXIS_PX = 22

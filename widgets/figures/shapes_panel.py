@@ -6,8 +6,8 @@ from typing import ClassVar
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import CLEAR, FAINT, GREY, RED, Props, Span, plain
 from widgets.figures.panels import FIXED_AXIS, SHADE, Panel, PanelDrawing, PlotlyTrace, Room
-from widgets.models.shapes import OUTLINES, Box, Colour, Disc, Picture, Space, Text
 from widgets.play.frame import Frame
+from widgets.view_data.shapes import OUTLINES, Box, Colour, Disc, Picture, Space, Text
 
 SOFT = "#7d8894"
 PAPER = "#fefefe"

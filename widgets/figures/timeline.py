@@ -36,11 +36,11 @@ from widgets.figures.commit_index import (
     step_line,
 )
 from widgets.figures.panels import pale
-from widgets.models.series import OperationSpan, Step, TimelineSeries, series_of
 from widgets.palette import term_colour, term_tint
 from widgets.text.labels import commit_title
-from widgets.views.commit_plot.commit_labels import labels_px
+from widgets.view_data.series import OperationSpan, Step, TimelineSeries, series_of
 from widgets.views.commit_plot.commit_lanes import commit_lanes, leader_lines
+from widgets.views.commit_plot.plot_labels import labels_px
 from widgets.views.timeline.drawing import CLIENTS, LOOKS, Bar, Point, draw, operation_title
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}

@@ -13,7 +13,7 @@ import numpy as np
 from msgspec import Struct
 
 from widgets.figures.canvas import Figure, Span
-from widgets.models.samples import value_range
+from widgets.view_data.samples import value_range
 
 
 class ValueAxis(Struct, frozen=True):

@@ -8,7 +8,9 @@ from functools import partial
 from math import isnan, nan
 from typing import NoReturn
 
-from widgets.models.samples import (
+from widgets.palette import LINE_COLOURS
+from widgets.play.frame import Frame
+from widgets.view_data.samples import (
     Measure,
     Sample,
     Sampler,
@@ -17,14 +19,12 @@ from widgets.models.samples import (
     failure_text,
     value_range,
 )
-from widgets.palette import LINE_COLOURS
-from widgets.play.frame import Frame
 from widgets.views import svg
 from widgets.views.commit_plot.commit_history import BandReader
 from widgets.views.commit_plot.commit_lines import RecentLines, sampled_lines
 from widgets.views.commit_plot.commit_svg import commit_svg
-from widgets.views.commit_plot.commit_time import QUIET_MS, TimeAxis
 from widgets.views.commit_plot.state import CommitLinesState
+from widgets.views.commit_plot.time_axis import QUIET_MS, TimeAxis
 
 WIDTH = 520
 ROW_PX = 18

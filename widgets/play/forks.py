@@ -19,7 +19,7 @@ from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
 from widgets.play.branch import Branch, GestureActions
 from widgets.play.commands import ClusterCommand, describe_command
 from widgets.play.frame import ForkProgress
-from widgets.play.pane import RunMoment
+from widgets.play.frame_source import RunMoment
 
 FORK_SLICE_S = 0.05
 """Real time that a fork may take in one tick of the player."""

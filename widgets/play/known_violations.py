@@ -1,7 +1,7 @@
 """Remembers which violations the user has seen, so that each pauses the lab only once."""
 
 from widgets.play.branch import Branch
-from widgets.play.pane import RunMoment
+from widgets.play.frame_source import RunMoment
 from widgets.text.error_text import violation_text
 
 

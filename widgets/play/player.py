@@ -42,11 +42,11 @@ from raftcore.vocabulary.times import is_later
 from widgets.play.commands import ClusterCommand, Question, SubmitText
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, undo_fork
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
+from widgets.play.frame_source import FrameObserver, Pane, RunMoment
 from widgets.play.introduction import Introduction, rehearse
 from widgets.play.known_violations import KnownViolations
 from widgets.play.memory_limit import MemoryLimit
 from widgets.play.pacer import start_pacer
-from widgets.play.pane import FrameObserver, Pane, RunMoment
 from widgets.play.playhead import Playhead
 from widgets.play.questions import OpenQuestion
 from widgets.play.run_adapter import adapt_run

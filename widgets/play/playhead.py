@@ -38,7 +38,7 @@ from widgets.play.branch import (
     moment_before,
 )
 from widgets.play.forks import ForkBuilder
-from widgets.play.pane import FrameObserver, Pane, RunMoment
+from widgets.play.frame_source import FrameObserver, Pane, RunMoment
 
 if TYPE_CHECKING:
     from raftcore.recording import Recording

@@ -28,8 +28,8 @@ from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike, place
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
+from widgets.play.frame_source import FrameObserver
 from widgets.play.notable_events import NotableEvents
-from widgets.play.pane import FrameObserver
 from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import handle_command
 from widgets.views.browser_widget import BrowserWidget

@@ -2,7 +2,7 @@
 
 from html import escape
 
-from widgets.models.shapes import MARGIN_PX, OUTLINES, Box, Colour, Disc, Picture, Text
+from widgets.view_data.shapes import MARGIN_PX, OUTLINES, Box, Colour, Disc, Picture, Text
 from widgets.views.svg import BAD, INK, LINE, PANEL, SOFT, attributes, box, circle, picture, text
 
 TEXT_PX = 11

@@ -12,7 +12,7 @@ from raftcore.trace.view import ClusterView
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.updatable_output import UpdatableOutput
 from widgets.play.frame import Frame
-from widgets.play.pane import FrameObserver
+from widgets.play.frame_source import FrameObserver
 from widgets.play.player import paused_players
 from widgets.views.svg import output_data
 

@@ -19,8 +19,8 @@ from msgspec import Struct
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore.course.classroom.course_file import load_modules
-from raftcore.course.classroom.roster import Files
 from raftcore.course.classroom.tasks import Settings, Task
+from raftcore.course.classroom.uploads import Files
 from raftcore.course.submissions.outcome import GraderError, Outcome, short_message
 from raftcore.vocabulary.errors import UNREADABLE
 from raftcore.workers import LocalProcesses

@@ -17,9 +17,9 @@ from msgspec import Struct
 from raftcore.course.classroom.class_grading import GradingJob, Mark, NotGraded
 from raftcore.course.classroom.course_file import Assignment, Course, Override, Student
 from raftcore.course.classroom.homework import NO_DIGEST
-from raftcore.course.classroom.roster import Collected
 from raftcore.course.classroom.roster_file import UPLOAD_COLUMNS, read_roster
 from raftcore.course.classroom.tasks import PartTask, Task
+from raftcore.course.classroom.uploads import Collected
 from raftcore.course.grading.grade import CONSEQUENCES
 from raftcore.course.grading.report import Grade
 from raftcore.course.submissions.outcome import Outcome

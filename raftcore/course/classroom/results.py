@@ -12,7 +12,7 @@ from raftcore.course.classroom.archives import zip_bytes
 from raftcore.course.classroom.course_file import Assignment, Student
 from raftcore.course.classroom.gradebook import Gradebook
 from raftcore.course.classroom.pages import FEEDBACK, replay_name, slug, student_page, teacher_page
-from raftcore.course.classroom.roster import CACHE
+from raftcore.course.classroom.uploads import CACHE
 from raftcore.course.submissions.outcome import Outcome
 from raftcore.vocabulary.errors import ConfigError
 

@@ -8,7 +8,7 @@ from helpers.example_class import RIGHT, zipped
 
 from raftcore.cli.main import main
 from raftcore.course.classroom.course_file import FOLDER_NAME, Assignment, Student, load_course
-from raftcore.course.classroom.roster import collect, students_in
+from raftcore.course.classroom.uploads import collect, students_in
 
 METADATA = """---
 submission_1:

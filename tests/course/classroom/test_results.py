@@ -11,8 +11,8 @@ from raftcore.course.classroom.course_file import Assignment, Course, Student
 from raftcore.course.classroom.gradebook import Gradebook
 from raftcore.course.classroom.homework import answer_grade
 from raftcore.course.classroom.results import make_cache, write_results
-from raftcore.course.classroom.roster import Collected, Submission
 from raftcore.course.classroom.tasks import ExerciseTask, PartTask, QuestionTask
+from raftcore.course.classroom.uploads import Collected, Submission
 from raftcore.course.grading import Grade, Result
 from raftcore.course.grading.grade import HALVED, UNSAFE, UNTESTED
 from raftcore.course.submissions.outcome import MAX_MESSAGE_LENGTH, GraderError, Outcome

@@ -10,7 +10,7 @@ from raftcore import Cluster
 from widgets import LivePlot
 from widgets.figures import commit_index, kv_store, log_grid
 from widgets.figures.commit_lanes import MAX_PERIODS
-from widgets.views.commit_plot.commit_time import SPAN_MS
+from widgets.views.commit_plot.time_axis import SPAN_MS
 
 
 def trace(figure, name: str):

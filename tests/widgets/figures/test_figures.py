@@ -28,9 +28,9 @@ from widgets.figures import (
 )
 from widgets.figures.kv_store import Stores
 from widgets.figures.panels import PanelFigure
-from widgets.models.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
+from widgets.view_data.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 
 OF_CAMPAIGNS = {"distributions", "sweep"}
 FUNCTIONS = [

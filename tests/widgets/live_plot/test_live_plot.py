@@ -19,8 +19,8 @@ from widgets import Lab, LivePlot, figures
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
 from widgets.live_plot import live_plot
-from widgets.models.samples import MAX_MOMENTS
 from widgets.play.player import _players
+from widgets.view_data.samples import MAX_MOMENTS
 
 
 @pytest.fixture
@@ -461,7 +461,7 @@ def test_a_height_that_the_user_has_chosen_stays_when_a_server_is_added(cluster:
 def test_an_endless_function_is_stopped_and_not_called_again(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ):
-    monkeypatch.setattr("widgets.models.samples.RULE_TIMEOUT_S", 0.1)
+    monkeypatch.setattr("widgets.view_data.samples.RULE_TIMEOUT_S", 0.1)
     calls = []
 
     def endless(state):

@@ -16,14 +16,14 @@ from raftcore.trace.fold import FOLDS
 from raftcore.trace.selection import Selection
 from raftcore.vocabulary.events import MessageSent
 from widgets import Lab, LivePlot
-from widgets.models.series import TimelineSeries
 from widgets.play import trace_reader
 from widgets.play.branch import Branch
 from widgets.play.commands import SubmitText
+from widgets.play.frame_source import latest_events
 from widgets.play.notable_events import NotableEvents
-from widgets.play.pane import latest_events
 from widgets.play.playhead import Playhead
 from widgets.play.run_checker import RunChecker
+from widgets.view_data.series import TimelineSeries
 from widgets.views.base import View
 
 

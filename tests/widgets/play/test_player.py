@@ -16,7 +16,7 @@ from raftcore.vocabulary.errors import ConfigError, ControlError, ServerNotFound
 from widgets import Lab
 from widgets.play.branch import Branch
 from widgets.play.frame import LabState
-from widgets.play.pane import FrameObserver, Pane
+from widgets.play.frame_source import FrameObserver, Pane
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.play.schedule import SLICE_MS

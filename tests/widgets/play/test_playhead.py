@@ -8,7 +8,7 @@ from raftcore import Cluster, Rules
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
 from widgets.play.branch import Branch, moment_after, moment_before
 from widgets.play.frame import Frame, LabState
-from widgets.play.pane import MAX_EVENTS, Pane
+from widgets.play.frame_source import MAX_EVENTS, Pane
 from widgets.play.playhead import CATCH_UP_MS, Playhead
 
 

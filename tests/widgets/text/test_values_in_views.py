@@ -14,14 +14,14 @@ from raftcore.vocabulary.events import Applied
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.values import encode_value
 from widgets import LivePlot
-from widgets.models.shapes import Space
 from widgets.text.commands import entry_text, line_text
 from widgets.text.events import event_text
+from widgets.view_data.shapes import Space
 from widgets.views.commands.command_bar import request_state
-from widgets.views.log.log_layout import LogLayout
+from widgets.views.log.log_picture import LogLayout
 from widgets.views.narration.sentences import narrate
 from widgets.views.shapes_svg import shapes_svg
-from widgets.views.stores.store_layout import StoreLayout
+from widgets.views.stores.store_picture import StoreLayout
 from widgets.views.stores.store_rows import key_row, remark
 from widgets.views.stores.stores import StoreKeys
 

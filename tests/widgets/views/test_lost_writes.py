@@ -8,7 +8,7 @@ from helpers.seeds import seeds
 from raftcore import Cluster, Config, Recording
 from raftcore.checks import Fate, entry_fate
 from raftcore.consensus import InstallSnapshot
-from widgets.models.series import series_of
+from widgets.view_data.series import series_of
 from widgets.views.commit_plot.commit_lanes import server_periods
 from widgets.views.log.log_grid import log_state
 from widgets.views.log.log_svg import log_svg

@@ -19,18 +19,18 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from widgets.figures.panels import PanelFigure
 from widgets.figures.shapes_panel import ShapesPanel
-from widgets.models.log_search import holds
-from widgets.models.shapes import Box, Picture, Space, Text
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
-from widgets.play.pane import without_fates
-from widgets.views.log.log_layout import FAINT_PERCENT, LogLayout
+from widgets.play.frame_source import without_fates
+from widgets.view_data.log_search import holds
+from widgets.view_data.shapes import Box, Picture, Space, Text
 from widgets.views.log.log_lines import log_lines, with_retries
+from widgets.views.log.log_picture import FAINT_PERCENT, LogLayout
 from widgets.views.log.logs import extent
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
 from widgets.views.stores.differing_fields import ABSENT
-from widgets.views.stores.store_layout import AGREEMENT, StoreLayout
+from widgets.views.stores.store_picture import AGREEMENT, StoreLayout
 from widgets.views.stores.store_rows import remark
 from widgets.views.stores.stores import StoreKeys
 from widgets.views.svg import INK

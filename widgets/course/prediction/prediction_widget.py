@@ -22,7 +22,7 @@ from widgets.jupyter.unsendable import Unsendable
 from widgets.lab import Lab, has_run, switch_lab
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
-from widgets.play.pane import without_fates
+from widgets.play.frame_source import without_fates
 from widgets.play.player import LIFECYCLE_LOCK, players_showing
 from widgets.views.kernel_heartbeat import KernelHeartbeat
 from widgets.views.lab_svg import moment_svg

@@ -11,8 +11,8 @@ from math import inf, isnan, nan
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.events import Crashed, Halted
-from widgets.models.samples import Sample
-from widgets.models.series import BAND_EVENTS, FULL_BANDS, Retention, Step, TimelineSeries
+from widgets.view_data.samples import Sample
+from widgets.view_data.series import BAND_EVENTS, FULL_BANDS, Retention, Step, TimelineSeries
 
 # Keep the whole run, but hardly any steps: the commit indexes come from samples instead.
 ONLY_BANDS = Retention(inf, FULL_BANDS, inf)

@@ -13,8 +13,8 @@ from operator import itemgetter
 from typing import Literal, TypeAlias, TypedDict, get_args
 
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from widgets.models.series import STOPS, Step, TimelineSeries, finite_end
-from widgets.models.server_faults import ServerFault
+from widgets.view_data.series import STOPS, Step, TimelineSeries, finite_end
+from widgets.view_data.server_faults import ServerFault
 
 PeriodKind: TypeAlias = Literal["created", "link", "leads", "fault", "cut", "paused", "down"]
 PRIORITIES = {kind: priority for priority, kind in enumerate(get_args(PeriodKind))}

@@ -7,10 +7,11 @@ from collections.abc import Iterator
 from math import inf
 
 from raftcore.trace.view import ClusterView
-from widgets.models.series import Step
 from widgets.palette import SERVER_LINE, term_line_colour, term_tint
 from widgets.text.labels import commit_title
-from widgets.views.commit_plot.commit_labels import (
+from widgets.view_data.series import Step
+from widgets.views.commit_plot.commit_lanes import CommitLane, periods_between, row_count
+from widgets.views.commit_plot.plot_labels import (
     DIGIT_PX,
     ROW_PX,
     SWATCH_PX,
@@ -26,15 +27,14 @@ from widgets.views.commit_plot.commit_labels import (
     text_px,
     tick_text,
 )
-from widgets.views.commit_plot.commit_lanes import CommitLane, periods_between, row_count
-from widgets.views.commit_plot.commit_time import (
+from widgets.views.commit_plot.state import CommitLinesState
+from widgets.views.commit_plot.time_axis import (
     QUIET_MS,
     TimeAxis,
     index_range,
     round_numbers,
     steps_between,
 )
-from widgets.views.commit_plot.state import CommitLinesState
 from widgets.views.svg import (
     BAD,
     INK,

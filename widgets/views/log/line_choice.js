@@ -1,4 +1,4 @@
-// Chooses the lines of the list below the logs, in the same order as log_list.py.
+// Chooses the lines of the list below the logs, in the same order as picture_list.py.
 //
 // A list that was scrolled has consecutive indexes. At the newest entry, it prefers conflicts and
 // writes, so it may have gaps, and says what each one skips. Only the newest conflict may take the

@@ -17,9 +17,9 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import counted
-from widgets.models.log_search import first_conflict, holds
 from widgets.text.commands import server_ranges
 from widgets.text.quorums import quorums, shown_configuration, tally
+from widgets.view_data.log_search import first_conflict, holds
 from widgets.views.log.logs import is_bookkeeping, loss_text, marked_fate, most_up_to_date
 
 SKIPPED_NOTE = "skipped as a repeat"

@@ -1,8 +1,8 @@
 """The static picture of the logs."""
 
 from raftcore.trace.view import ClusterView
-from widgets.models.shapes import Space
-from widgets.views.log.log_layout import LogLayout
+from widgets.view_data.shapes import Space
+from widgets.views.log.log_picture import LogLayout
 from widgets.views.shapes_svg import TEXT_PX, shapes_svg
 
 LINES = 8

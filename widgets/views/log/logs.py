@@ -19,9 +19,9 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.models.log_search import first_conflict, holds
 from widgets.text.commands import line_text
 from widgets.text.format import clip
+from widgets.view_data.log_search import first_conflict, holds
 
 LONGEST_LOST_COMMAND = 40
 SHORT_LOST_COMMAND = 24

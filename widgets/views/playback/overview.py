@@ -17,8 +17,8 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import ServerId, Term
-from widgets.models.samples import Span
 from widgets.thinning import Values, thinned
+from widgets.view_data.samples import Span
 
 MAX_SPANS = 200
 """The maximum number of terms, and of periods with a leader that can commit."""

@@ -18,13 +18,13 @@ from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter import busy_kernel, cell_outputs
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.series import finite_end
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvent
 from widgets.play.player import Player
 from widgets.play.run_checker import CheckReport
 from widgets.play.traits import PlayerTraits
 from widgets.text.events import event_text
+from widgets.view_data.series import finite_end
 from widgets.views.base import View, json_dict
 from widgets.views.playback.overview import Overview
 from widgets.views.playback.state import OverviewState, PlaybackState, RecipeState

@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 
 from raftcore.trace.view import ClusterView
-from widgets.models.shapes import Space
+from widgets.view_data.shapes import Space
 from widgets.views.shapes_svg import TEXT_PX, shapes_svg
-from widgets.views.stores.store_layout import StoreLayout
+from widgets.views.stores.store_picture import StoreLayout
 from widgets.views.stores.stores import StoreKeys
 
 WIDTH = 410

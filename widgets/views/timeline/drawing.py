@@ -16,8 +16,10 @@ from msgspec import Struct, to_builtins
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.wording import describe_configuration
-from widgets.models.memberships import Membership, TimelineMarker
-from widgets.models.series import (
+from widgets.text.commands import configuration_label
+from widgets.text.labels import role_name
+from widgets.view_data.memberships import Membership, TimelineMarker
+from widgets.view_data.series import (
     Band,
     Condition,
     OperationSpan,
@@ -25,8 +27,6 @@ from widgets.models.series import (
     TimelineSeries,
     finite_end,
 )
-from widgets.text.commands import configuration_label
-from widgets.text.labels import role_name
 
 # The lanes' heights in pixels, from the top: fault names, each server, the voters (if they have
 # changed) and the clients. Each fits one line of text, and painters may stretch them.

@@ -139,7 +139,7 @@ test("lanes leave room for the lines, and those that are left out are named", ()
   assert.deepEqual(hiddenServers, ["S2", "S3", "S4"]);
 });
 
-test("the axis cuts the same time as the example in commit_time.py", () => {
+test("the axis cuts the same time as the example in time_axis.py", () => {
   const axis = new TimeAxis([[2000, null]], 60_000, 12_000);
   assert.deepEqual([axis.begin, axis.cuts, axis.x(2250)], [0, [[3250, 58_750]], 0.5]);
 });

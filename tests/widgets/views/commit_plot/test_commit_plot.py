@@ -13,11 +13,11 @@ from helpers.seeds import seeds
 from raftcore import Cluster, Config
 from widgets import CommitPlot, LivePlot, LogGrid
 from widgets.figures import commit_index, timeline
-from widgets.models.series import STEP_MS, Step
 from widgets.palette import term_line_colour
 from widgets.play.frame import Frame, LabState
+from widgets.view_data.series import STEP_MS, Step
 from widgets.views.commit_plot.commit_lines import BUSY_STEPS
-from widgets.views.commit_plot.commit_time import SPAN_MS, TimeAxis
+from widgets.views.commit_plot.time_axis import SPAN_MS, TimeAxis
 
 
 def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:

@@ -14,10 +14,10 @@ from raftcore.staging import by_hand
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.messages import Entry
 from widgets import LivePlot
-from widgets.models.shapes import Space
+from widgets.view_data.shapes import Space
 from widgets.views.log.log_grid import log_state
-from widgets.views.log.log_layout import LogLayout
 from widgets.views.log.log_lines import end_text
+from widgets.views.log.log_picture import LogLayout
 
 CLIENTS = [f"C{number}" for number in range(2, 32)]
 

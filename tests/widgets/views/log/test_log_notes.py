@@ -10,10 +10,10 @@ from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from widgets import LivePlot
-from widgets.models.shapes import Space
+from widgets.view_data.shapes import Space
 from widgets.views.log.log_grid import log_state
-from widgets.views.log.log_layout import LogLayout
 from widgets.views.log.log_lines import log_lines, with_retries
+from widgets.views.log.log_picture import LogLayout
 
 
 def drawn_text(plot: LivePlot) -> str:

@@ -11,7 +11,7 @@ from raftcore.staging import by_hand
 from widgets import Lab, StatusLine
 from widgets.play.branch import Branch
 from widgets.play.frame import LabState
-from widgets.play.pane import Pane
+from widgets.play.frame_source import Pane
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.views.narration.narration import NarrationLine

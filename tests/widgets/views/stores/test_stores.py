@@ -10,8 +10,8 @@ from msgspec.structs import replace
 from raftcore import Cluster, Config
 from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
-from widgets.models.shapes import Space
-from widgets.views.stores.store_layout import StoreLayout
+from widgets.view_data.shapes import Space
+from widgets.views.stores.store_picture import StoreLayout
 from widgets.views.stores.store_rows import key_row
 from widgets.views.stores.stores import Standing, StoreKeys, most_advanced
 

@@ -19,7 +19,7 @@ from raftcore.vocabulary.events import (
     TransferStarted,
 )
 from raftcore.vocabulary.membership import Configuration
-from widgets.models.series import TimelineSeries
+from widgets.view_data.series import TimelineSeries
 from widgets.views.timeline.drawing import GLYPHS, LOOKS, Bar, Drawing, draw
 
 ELECTION = (

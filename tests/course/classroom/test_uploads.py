@@ -12,7 +12,7 @@ from helpers.golden import Golden
 from raftcore.course.classroom.course_file import Assignment, Student, load_course
 from raftcore.course.classroom.gradebook import Gradebook
 from raftcore.course.classroom.results import make_cache
-from raftcore.course.classroom.roster import Collected, collect, students_in
+from raftcore.course.classroom.uploads import Collected, collect, students_in
 from raftcore.vocabulary.errors import ConfigError
 
 ALONE, IN_GROUPS = Assignment("one"), Assignment("one", groups=True)

@@ -17,7 +17,11 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.models.shapes import (
+from widgets.palette import term_tint
+from widgets.text.cluster_status import lacks_majority
+from widgets.text.commands import cell_text, checksum_suffix, line_text, server_ranges
+from widgets.text.format import clip
+from widgets.view_data.shapes import (
     MARGIN_PX,
     VALUE_LINES,
     Box,
@@ -27,10 +31,6 @@ from widgets.models.shapes import (
     Space,
     Text,
 )
-from widgets.palette import term_tint
-from widgets.text.cluster_status import lacks_majority
-from widgets.text.commands import cell_text, checksum_suffix, line_text, server_ranges
-from widgets.text.format import clip
 from widgets.views.log.log_lines import (
     LogLine,
     end_text,
@@ -38,14 +38,6 @@ from widgets.views.log.log_lines import (
     log_lines,
     loss_note,
     with_retries,
-)
-from widgets.views.log.log_list import (
-    GAP_PX,
-    PADDING_PX,
-    RED_FATES,
-    STRUCK_FATES,
-    LogList,
-    command_colour,
 )
 from widgets.views.log.logs import (
     LogSource,
@@ -58,6 +50,14 @@ from widgets.views.log.logs import (
     lost_wordings,
     newest_index,
     with_saved_logs,
+)
+from widgets.views.log.picture_list import (
+    GAP_PX,
+    PADDING_PX,
+    RED_FATES,
+    STRUCK_FATES,
+    LogList,
+    command_colour,
 )
 
 BAR_PX = 3

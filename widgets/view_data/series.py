@@ -49,11 +49,11 @@ from raftcore.vocabulary.events import (
     Wiped,
 )
 from raftcore.vocabulary.facts import Facts
-from widgets.models.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
-from widgets.models.server_faults import Direction, ServerFault, server_faults
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
 from widgets.thinning import thinned
+from widgets.view_data.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
+from widgets.view_data.server_faults import Direction, ServerFault, server_faults
 
 Step: TypeAlias = tuple[float, Index | None]
 """A simulated time and the index from then on; None while the server is down."""

@@ -7,9 +7,9 @@ from random import Random
 import pytest
 
 from raftcore import Config
-from widgets.models.series import TimelineSeries
+from widgets.view_data.series import TimelineSeries
 from widgets.views.commit_plot.commit_lines import RETENTION
-from widgets.views.commit_plot.commit_time import QUIET_MS, quiet_periods
+from widgets.views.commit_plot.time_axis import QUIET_MS, quiet_periods
 
 
 def with_commits(moments) -> TimelineSeries:

@@ -12,9 +12,9 @@ from math import ceil, inf
 
 from raftcore.explain.fates import Fate
 from raftcore.vocabulary.basic_types import Index
-from widgets.models.shapes import MARGIN_PX, Box, Shape, Space, Text
 from widgets.palette import term_tint
 from widgets.text.commands import line_text
+from widgets.view_data.shapes import MARGIN_PX, Box, Shape, Space, Text
 from widgets.views.log.log_lines import LogLine, request_id
 from widgets.views.log.logs import is_bookkeeping
 

@@ -6,7 +6,7 @@ from raftcore import Config
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.events import ConfigurationChanged, RoleChanged
 from raftcore.vocabulary.membership import Configuration
-from widgets.models.series import TimelineSeries
+from widgets.view_data.series import TimelineSeries
 
 OLD = Configuration(("S1", "S2", "S3"))
 JOINT = Configuration(("S1", "S2", "S3"), ("S3", "S4"))

@@ -26,7 +26,7 @@ from raftcore.vocabulary.events import (
     RoleChanged,
 )
 from raftcore.vocabulary.link_state import Link
-from widgets.models.series import (
+from widgets.view_data.series import (
     BANDS,
     STEP_MS,
     WINDOW_MS,

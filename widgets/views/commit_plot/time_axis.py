@@ -9,8 +9,8 @@ from itertools import chain, pairwise
 from math import ceil, floor, inf, log10
 from operator import itemgetter
 
-from widgets.models.series import Step, TimelineSeries
 from widgets.thinning import intervals
+from widgets.view_data.series import Step, TimelineSeries
 from widgets.views.commit_plot.commit_lanes import end_of, server_periods
 
 SPAN_MS = 12_000.0

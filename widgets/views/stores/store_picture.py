@@ -18,7 +18,7 @@ from raftcore._support.natural_order import natural_sort_key
 from raftcore.statemachine.display_text import excerpts, key_text
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import counted
-from widgets.models.shapes import (
+from widgets.view_data.shapes import (
     MARGIN_PX,
     VALUE_LINES,
     Box,

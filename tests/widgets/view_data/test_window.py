@@ -3,8 +3,8 @@
 import pytest
 
 from raftcore import Cluster
-from widgets.models.series import WINDOW_MS, TimelineSeries
-from widgets.models.window import Window
+from widgets.view_data.series import WINDOW_MS, TimelineSeries
+from widgets.view_data.window import Window
 from widgets.views.timeline.drawing import Bar, draw
 
 

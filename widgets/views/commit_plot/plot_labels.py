@@ -10,7 +10,7 @@ from itertools import pairwise
 from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Index, ServerId
-from widgets.models.shapes import Space
+from widgets.view_data.shapes import Space
 from widgets.views.commit_plot.commit_lanes import LanePeriod, end_of
 
 ROW_PX = 12

@@ -17,7 +17,7 @@ from raftcore.vocabulary.events import (
     Paused,
     RoleChanged,
 )
-from widgets.models.series import (
+from widgets.view_data.series import (
     LIVE_RETENTION,
     WINDOW_MS,
     Band,

@@ -12,7 +12,7 @@ import widgets
 from raftcore import Cluster
 from widgets.view_data.shapes import Space
 from widgets.views.log.log_grid import log_state
-from widgets.views.log.log_picture import LogLayout
+from widgets.views.log.log_picture import LogPictureLayout
 
 ORIGIN = "http://widgets.test/"
 CHOICES_OF_LAB = """async (json) => {
@@ -69,7 +69,7 @@ def test_the_lab_and_a_picture_have_the_same_lines_gaps_and_notes(modules: Page,
         cluster.run_for(70)
         view = cluster.view
         rows = 3 + step % 5
-        layout = LogLayout(view, Space(700, 11, rows))
+        layout = LogPictureLayout(view, Space(700, 11, rows))
         room = [log_state(view, None, 50), list(layout.indexes), rows]
         lab = modules.evaluate(CHOICES_OF_LAB, json.dumps(room))
         assert lab["lines"] == [

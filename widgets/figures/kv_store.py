@@ -19,7 +19,7 @@ from widgets.play.frame import Frame
 from widgets.view_data.choices import chosen_keys
 from widgets.view_data.shapes import Picture, Space
 from widgets.views.stores.store_columns import WritePace
-from widgets.views.stores.store_picture import StoreLayout
+from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.stores import StoreKeys
 
 # The number of lines of text that the panel has room for.
@@ -81,7 +81,7 @@ class Stores(ShapesPanel):
         self._pace.follow(view, self._stores)
         is_busy = self._speed > self._pace.readable_speed
         was_stacked = self._is_stacked and self._speed > 0
-        layout = StoreLayout(
+        layout = StorePictureLayout(
             self._stores, space, self._requested_keys, is_busy=is_busy, was_stacked=was_stacked
         )
         self._is_stacked = layout.is_stacked

@@ -15,7 +15,7 @@ from widgets.text.format import LONGEST
 from widgets.view_data.choices import chosen_indexes
 from widgets.view_data.log_search import holds
 from widgets.view_data.shapes import Picture, Space
-from widgets.views.log.log_picture import LogLayout
+from widgets.views.log.log_picture import LogPictureLayout
 from widgets.views.log.logs import with_saved_logs
 
 # The number of lines of text that the panel has room for.
@@ -75,7 +75,7 @@ class Logs(ShapesPanel):
         self._visible_indexes = range(0)
 
     def picture(self, view: ClusterView, space: Space) -> Picture:
-        layout = LogLayout(view, space, self._requested_indexes)
+        layout = LogPictureLayout(view, space, self._requested_indexes)
         self._visible_indexes = layout.indexes
         return layout.picture
 

@@ -1,8 +1,8 @@
 """Makes the frames of one run and sends them to its views.
 
-A frame is all that the views need to draw one moment. A lab has two `Pane`s, for the selected and
-the compared run; they have nothing to do with JupyterLab's panes. An entry's fate says whether it
-is safe, can still be lost, or will be overwritten.
+A frame is all that the views need to draw one moment. A lab has two `FrameSource`s, for the
+selected and the compared run. An entry's fate says whether it is safe, can still be lost, or will
+be overwritten.
 """
 
 from collections.abc import Callable
@@ -81,7 +81,7 @@ def without_fates(view: ClusterView) -> ClusterView:
     return replace(view, entry_history=None)
 
 
-class Pane:
+class FrameSource:
     """Shows one run, at any moment, to its observers.
 
     `branch` changes when the user selects another run.

@@ -42,7 +42,7 @@ from raftcore.vocabulary.times import is_later
 from widgets.play.commands import ClusterCommand, Question, SubmitText
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, undo_fork
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
-from widgets.play.frame_source import FrameObserver, Pane, RunMoment
+from widgets.play.frame_source import FrameObserver, FrameSource, RunMoment
 from widgets.play.introduction import Introduction, rehearse
 from widgets.play.known_violations import KnownViolations
 from widgets.play.memory_limit import MemoryLimit
@@ -288,8 +288,8 @@ class Player:
     def hide_fates(self, until_ms: float) -> None:
         """Up to this moment, hide which entries are safe and who can win. -inf hides nothing."""
         with self._lock:
-            for pane in self.playhead.panes:
-                pane.hides_fates_until_ms = until_ms
+            for source in self.playhead.frame_sources:
+                source.hides_fates_until_ms = until_ms
         self._pacer.wake()
 
     def seek(self, move: Callable[[], None]) -> None:
@@ -353,24 +353,24 @@ class Player:
         """Send a frame soon."""
         self._pacer.wake()
 
-    def execute(self, command: ClusterCommand, pane: Pane) -> None:
-        """Execute an action in this pane's run; in a view of the past, offer a fork for it.
+    def execute(self, command: ClusterCommand, source: FrameSource) -> None:
+        """Execute an action in this frame source's run; in a view of the past, offer a fork for it.
 
         Raises ControlError.
         """
         # Without the lock, a fork that completes now could replace the run that the user saw.
         with self._lock:
-            if not self.playhead.accepts_actions(pane):
-                self._forks.pending = PendingAction(self.playhead.moment_of(pane), command)
+            if not self.playhead.accepts_actions(source):
+                self._forks.pending = PendingAction(self.playhead.moment_of(source), command)
                 return
             self._forks.pending = None
-            pane.branch.adapter.execute(command)
+            source.branch.adapter.execute(command)
             if isinstance(command, SubmitText):
                 self._submission_count += 1
 
-    def ask(self, question: Question, pane: Pane) -> None:
+    def ask(self, question: Question, source: FrameSource) -> None:
         """Show the answer to this question at every moment that is shown, until `close_answer`."""
-        self._open_question = OpenQuestion(question, pane, self.playhead.moment_of(pane))
+        self._open_question = OpenQuestion(question, source, self.playhead.moment_of(source))
 
     def close_answer(self) -> None:
         self._open_question = None
@@ -379,7 +379,7 @@ class Player:
     def why(self) -> AnsweredQuestion | None:
         """The open question, with its answer at the moment shown."""
         question = self._open_question
-        return question.answer(self.playhead.moment_of(question.pane)) if question else None
+        return question.answer(self.playhead.moment_of(question.source)) if question else None
 
     @property
     def fork_prompt(self) -> str:
@@ -403,8 +403,8 @@ class Player:
                 return
             with self._lock:
                 self.guard(self._publish_if_changed)  # the observer keeps showing this frame
-                for pane in playhead.panes:
-                    pane.detach(observer)
+                for source in playhead.frame_sources:
+                    source.detach(observer)
             if not playhead.observers:
                 self.close()
 
@@ -445,8 +445,8 @@ class Player:
             playhead = self._playhead
             if playhead is not None:
                 self.guard(self.publish)
-                for pane in playhead.panes:
-                    pane.end(reason, self.guard)
+                for source in playhead.frame_sources:
+                    source.end(reason, self.guard)
 
     # ---- the pacer's thread
 
@@ -592,8 +592,8 @@ class Player:
             self._announce_unseen_action()
             lab = self.lab_state(moments)
             has_changed = (moments, lab) != self._last_frame_inputs
-            shown_panes = self.playhead.panes[: len(moments)]
-            if has_changed or any(pane.is_reopened for pane in shown_panes):
+            shown_sources = self.playhead.frame_sources[: len(moments)]
+            if has_changed or any(source.is_reopened for source in shown_sources):
                 self._send(moments, lab)
 
     def _announce_unseen_action(self) -> None:
@@ -608,8 +608,8 @@ class Player:
     def _send(self, moments: tuple[RunMoment, ...], lab: LabState) -> None:
         """Send the compared run first, so its frame is ready when its views are created."""
         self._last_frame_inputs = moments, lab
-        for pane, moment in reversed([*zip(self.playhead.panes, moments, strict=False)]):
-            pane.publish(moment, lab, self.guard)
+        for source, moment in reversed([*zip(self.playhead.frame_sources, moments, strict=False)]):
+            source.publish(moment, lab, self.guard)
 
     def _beat(self, number: int) -> None:
         with self._lock:

@@ -41,12 +41,12 @@ def handle_request(player: Player, act: Callable[[], None]) -> None:
 
 
 def _dispatch(player: Player, ui_command: commands.UiCommand, compared: bool) -> None:
-    pane = player.playhead.compared if compared else player.playhead.main
+    source = player.playhead.compared if compared else player.playhead.main
     command = commands.parse_command(ui_command)
     if isinstance(command, commands.Question):
-        player.ask(command, pane)
+        player.ask(command, source)
     elif isinstance(command, commands.ClusterCommand):
-        player.execute(command, pane)
+        player.execute(command, source)
     else:
         PLAYER_HANDLERS[type(command)](player, command)
 

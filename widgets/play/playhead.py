@@ -38,7 +38,7 @@ from widgets.play.branch import (
     moment_before,
 )
 from widgets.play.forks import ForkBuilder
-from widgets.play.frame_source import FrameObserver, Pane, RunMoment
+from widgets.play.frame_source import FrameObserver, FrameSource, RunMoment
 
 if TYPE_CHECKING:
     from raftcore.recording import Recording
@@ -59,15 +59,15 @@ CLOCK_IS_OWNED = "your code is running the cluster; to step, wait for it or inte
 class Playhead:
     """The runs of a lab, and the moment that is shown.
 
-    The pane `main` shows the selected run. The pane `compared` shows another while `is_comparing`.
+    The frame source `main` shows the selected run. `compared` shows another while `is_comparing`.
     """
 
     def __init__(self, run: Run) -> None:
         self._numbers = count(1)
         self.branches = [Branch(next(self._numbers), run)]
         self.branches[0].read_past()
-        self.main = Pane(self.branches[0])
-        self.compared = Pane(self.branches[0])
+        self.main = FrameSource(self.branches[0])
+        self.compared = FrameSource(self.branches[0])
         self.is_comparing = False
         self._divergence: Divergence | None = None
         # None follows the end of the selected run. A recording starts at its beginning.
@@ -81,8 +81,8 @@ class Playhead:
         """Held by each method that reads or changes several fields, and by a player for longer."""
 
     @property
-    def panes(self) -> tuple[Pane, Pane]:
-        """The panes of the selected and the compared run."""
+    def frame_sources(self) -> tuple[FrameSource, FrameSource]:
+        """The frame sources of the selected and the compared run."""
         return self.main, self.compared
 
     @property
@@ -158,9 +158,9 @@ class Playhead:
                 return (selected, self.compared.moment_at(selected.at_ms))
             return (selected,)
 
-    def moment_of(self, pane: Pane) -> RunMoment:
+    def moment_of(self, source: FrameSource) -> RunMoment:
         with self.lock:
-            return self.moments[0] if pane is self.main else pane.moment_at(self.shown_ms)
+            return self.moments[0] if source is self.main else source.moment_at(self.shown_ms)
 
     @property
     def view(self) -> ClusterView:
@@ -176,9 +176,9 @@ class Playhead:
             self._divergence = Divergence(*branches)
         return self._divergence.first_difference()
 
-    def accepts_actions(self, pane: Pane) -> bool:
-        """Whether the run of this pane takes actions: not in the past, and not a recording."""
-        moment = self.moment_of(pane)
+    def accepts_actions(self, source: FrameSource) -> bool:
+        """Whether the run of `source` takes actions: not in the past, and not a recording."""
+        moment = self.moment_of(source)
         return moment.branch.adapter.can_continue and moment.at_ms >= moment.end_ms
 
     def take_unseen_action(self) -> Action | None:
@@ -202,8 +202,8 @@ class Playhead:
         """
         with self.lock, ExitStack() as stack:
             self.follow_handle()
-            panes = self.panes if self.is_comparing else (self.main,)
-            for cluster in {pane.branch.cluster for pane in panes}:
+            sources = self.frame_sources if self.is_comparing else (self.main,)
+            for cluster in {source.branch.cluster for source in sources}:
                 if cluster and not simulation_of(cluster).own_clock_if_free(stack):
                     yield False
                     return

@@ -103,11 +103,11 @@ def shown(lab: Lab) -> dict[str, object]:
     data: dict[str, object] = {}
     with player._lock:
         player.flush()
-        pane = player.playhead.main
-        frame = pane._frame
+        source = player.playhead.main
+        frame = source._frame
         events = latest_events(lab.run, frame.position)
         reopened = replace(frame, events=events, discontinuity=-frame.number)
-        for view in pane.observers:
+        for view in source.observers:
             name = type(view).__name__
             if not isinstance(view, View) or name in about_the_lab:
                 continue

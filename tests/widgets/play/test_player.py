@@ -16,7 +16,7 @@ from raftcore.vocabulary.errors import ConfigError, ControlError, ServerNotFound
 from widgets import Lab
 from widgets.play.branch import Branch
 from widgets.play.frame import LabState
-from widgets.play.frame_source import FrameObserver, Pane
+from widgets.play.frame_source import FrameObserver, FrameSource
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.play.schedule import SLICE_MS
@@ -313,10 +313,10 @@ def test_a_view_computes_its_state_again_only_when_its_inputs_change(
         lambda grid, frame: computed.append(frame.position) or real(grid, frame),
     )
     grid = LogGrid()
-    pane = Pane(Branch(1, cluster))
-    pane.attach(grid)
+    source = FrameSource(Branch(1, cluster))
+    source.attach(grid)
     for at_ms in (400.0, 400.001, 400.002, 500.0):
-        pane.publish(pane.moment_at(at_ms), LabState(), lambda act: act())
+        source.publish(source.moment_at(at_ms), LabState(), lambda act: act())
     positions = [cluster.trace.position_at(at_ms) for at_ms in (400, 500)]
     assert computed == [0, *positions]
     grid._on_message(None, {"type": "ScrollLog", "last": 2, "count": 20}, None)

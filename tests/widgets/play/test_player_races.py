@@ -382,8 +382,8 @@ def test_a_command_acts_on_the_run_that_was_shown_when_it_came(
     player.pause()
     accepts_actions, threads = Playhead.accepts_actions, []
 
-    def select_then(head: Playhead, pane: object) -> bool:
-        live = accepts_actions(head, pane)
+    def select_then(head: Playhead, source: object) -> bool:
+        live = accepts_actions(head, source)
         threads.append(threading.Thread(target=lambda: head.select(2)))
         threads[0].start()
         threads[0].join(0.1)

@@ -8,7 +8,7 @@ from raftcore import Cluster, Rules
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
 from widgets.play.branch import Branch, moment_after, moment_before
 from widgets.play.frame import Frame, LabState
-from widgets.play.frame_source import MAX_EVENTS, Pane
+from widgets.play.frame_source import MAX_EVENTS, FrameSource
 from widgets.play.playhead import CATCH_UP_MS, Playhead
 
 
@@ -182,18 +182,18 @@ def test_selecting_a_run_keeps_the_moment_and_compares_it_with_the_run_before(cl
 # ---- frames
 
 
-def frames_of(pane: Pane) -> list[Frame]:
+def frames_of(source: FrameSource) -> list[Frame]:
     observer = FrameList()
-    pane.observers.append(observer)
+    source.observers.append(observer)
     return observer.frames
 
 
 def test_a_frame_has_the_new_events_and_after_a_discontinuity_the_latest_ones(cluster: Cluster):
-    pane = Pane(Branch(1, cluster))
-    frames = frames_of(pane)
+    source = FrameSource(Branch(1, cluster))
+    frames = frames_of(source)
     trace = cluster.trace
     for at_ms in (1_000, 1_020, 400, 500):
-        pane.publish(pane.moment_at(at_ms), LabState(), lambda act: act())
+        source.publish(source.moment_at(at_ms), LabState(), lambda act: act())
     positions = [trace.position_at(at_ms) for at_ms in (1_000, 1_020, 400, 500)]
     assert [frame.position for frame in frames] == positions
     assert [frame.discontinuity for frame in frames] == [1, 1, 2, 2]
@@ -208,10 +208,10 @@ def test_the_events_of_a_frame_are_bounded():
     cluster = Cluster(size=5, seed=2)
     while len(cluster.trace) <= 2 * MAX_EVENTS:
         cluster.run_for(1_000)
-    pane = Pane(Branch(1, cluster))
-    frames = frames_of(pane)
+    source = FrameSource(Branch(1, cluster))
+    frames = frames_of(source)
     for at_ms in (0, cluster.now_ms):
-        pane.publish(pane.moment_at(at_ms), LabState(), lambda act: act())
+        source.publish(source.moment_at(at_ms), LabState(), lambda act: act())
     assert frames[1].events == tuple(cluster.trace[-MAX_EVENTS:])
     assert (frames[1].discontinuity, frames[1].past) == (2, False)
 

@@ -18,10 +18,10 @@ from widgets.text.commands import entry_text, line_text
 from widgets.text.events import event_text
 from widgets.view_data.shapes import Space
 from widgets.views.commands.command_bar import request_state
-from widgets.views.log.log_picture import LogLayout
+from widgets.views.log.log_picture import LogPictureLayout
 from widgets.views.narration.sentences import narrate
 from widgets.views.shapes_svg import shapes_svg
-from widgets.views.stores.store_picture import StoreLayout
+from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.store_rows import key_row, remark
 from widgets.views.stores.stores import StoreKeys
 
@@ -78,8 +78,8 @@ def test_every_view_has_the_same_text(value, text):
         event_text(view.completed[-1]),
         "".join(narrations),
         "".join(line_text(view.servers["S1"].log[write.index].command)),
-        text_of(LogLayout(view, Space(900, 11, 8))),
-        text_of(StoreLayout(stores_of(view), Space(500, 11, 8))),
+        text_of(LogPictureLayout(view, Space(900, 11, 8))),
+        text_of(StorePictureLayout(stores_of(view), Space(500, 11, 8))),
         unescape(cluster.servers["S1"].log._repr_html_()),
     ):
         assert text in content
@@ -100,7 +100,7 @@ def test_long_values_show_where_they_differ(length):
     marks = ["§", "¶", "¤"]
     values = [LONG[:length] + mark + LONG for mark in marks]
     stores = stores_with(*values)
-    picture = text_of(StoreLayout(stores, Space(230, 11, 4)))
+    picture = text_of(StorePictureLayout(stores, Space(230, 11, 4)))
     row = key_row("k", stores)
     for mark, number in zip(marks, row["cells"], strict=True):
         value = row["values"][number]
@@ -127,7 +127,7 @@ def test_long_dicts_show_their_differing_fields_in_bold(change, briefs):
     values = key_row("k", stores)["values"]
     assert [value["brief"] for value in values] == briefs
     assert all("Lisbon" in value["detail"] for value in values)
-    texts = StoreLayout(stores, Space(500, 11, 8)).picture.texts
+    texts = StorePictureLayout(stores, Space(500, 11, 8)).picture.texts
     assert [text.strong for text in texts if text.strong] == briefs
 
 
@@ -138,7 +138,7 @@ def test_values_stay_whole_unless_they_share_some_fields_and_differ_in_others(ot
 
 
 def test_a_value_that_all_servers_have_is_not_bold():
-    texts = StoreLayout(stores_with("Oslo", "Oslo"), Space(500, 11, 8)).picture.texts
+    texts = StorePictureLayout(stores_with("Oslo", "Oslo"), Space(500, 11, 8)).picture.texts
     assert not any(text.strong for text in texts)
 
 

@@ -25,12 +25,12 @@ from widgets.play.frame_source import without_fates
 from widgets.view_data.log_search import holds
 from widgets.view_data.shapes import Box, Picture, Space, Text
 from widgets.views.log.log_lines import log_lines, with_retries
-from widgets.views.log.log_picture import FAINT_PERCENT, LogLayout
+from widgets.views.log.log_picture import FAINT_PERCENT, LogPictureLayout
 from widgets.views.log.logs import extent
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
 from widgets.views.stores.differing_fields import ABSENT
-from widgets.views.stores.store_picture import AGREEMENT, StoreLayout
+from widgets.views.stores.store_picture import AGREEMENT, StorePictureLayout
 from widgets.views.stores.store_rows import remark
 from widgets.views.stores.stores import StoreKeys
 from widgets.views.svg import INK
@@ -106,7 +106,7 @@ def check_legible(picture: Picture, space: Space) -> None:
     assert picture.height <= (space.height_px or picture.height)
 
 
-def check_rows(layout: LogLayout, view: ClusterView) -> None:
+def check_rows(layout: LogPictureLayout, view: ClusterView) -> None:
     picture = layout.picture
     columns = {}
     for server in view.servers.values():
@@ -140,7 +140,7 @@ def check_rows(layout: LogLayout, view: ClusterView) -> None:
         assert badges == ([can_commit(view, server)] if server in view.leaders else [])
 
 
-def check_list(layout: LogLayout, view: ClusterView) -> None:
+def check_list(layout: LogPictureLayout, view: ClusterView) -> None:
     text = written(layout.picture.texts)
     listed = {line.index for line in layout.listed_lines}
     # An index that all servers have compacted has no command to list.
@@ -168,7 +168,7 @@ def holders_of(cell: Box, rule: Box, picture: Picture) -> list[str]:
     return names_before or names_above
 
 
-def check_stores(layout: StoreLayout, view: ClusterView) -> None:
+def check_stores(layout: StorePictureLayout, view: ClusterView) -> None:
     picture = layout.picture
     servers = list(view.servers.values())
     running_names = [server.id for server in servers if server.alive]
@@ -202,7 +202,7 @@ def test_the_shapes_of_the_logs_agree_with_the_run_and_are_legible(seed):
     for view, space, random in cases(seed):
         start = random.randint(1, extent(view).stop + 1)
         chosen = random.choice([None, None, range(start, start + random.choice([2, 40]))])
-        layout = LogLayout(view, space, chosen)
+        layout = LogPictureLayout(view, space, chosen)
         check_legible(layout.picture, space)
         check_rows(layout, view)
         check_list(layout, view)
@@ -220,10 +220,10 @@ def test_the_shapes_of_the_stores_agree_with_the_run_and_are_legible(seed):
     for view, space, random in cases(seed):
         stores.follow(view)
         chosen = random.choice([None, None, random.sample(KEYS, 2)])
-        layout = StoreLayout(stores, space, chosen)
+        layout = StorePictureLayout(stores, space, chosen)
         check_legible(layout.picture, space)
         check_stores(layout, view)
-        assert layout.picture == StoreLayout(followed(view), space, chosen).picture
+        assert layout.picture == StorePictureLayout(followed(view), space, chosen).picture
         if all(server.role is None for server in view.servers.values()):
             assert layout.keys == []
         elif chosen:
@@ -239,7 +239,9 @@ def test_the_ring_has_a_hollow_l_for_the_same_leaders_as_the_logs():
     counts = set()
     for view in moments(0):
         hollow = [
-            disc for disc in LogLayout(view, Space(560, 11, 8)).picture.discs if not disc.is_filled
+            disc
+            for disc in LogPictureLayout(view, Space(560, 11, 8)).picture.discs
+            if not disc.is_filled
         ]
         texts = ET.fromstring(ring_svg(view)).findall(f"{{*}}text[@fill='{INK}']")
         assert [text.text for text in texts].count("L") == len(hollow)
@@ -257,7 +259,7 @@ def test_a_leader_that_commits_by_its_own_quorum_is_not_hollow():
         cluster.crash(name)
     cluster.client().set("x", 2)
 
-    picture = LogLayout(cluster.view, Space(560, 11, 8)).picture
+    picture = LogPictureLayout(cluster.view, Space(560, 11, 8)).picture
     assert [disc.is_filled for disc in picture.discs] == [True]
 
 
@@ -265,7 +267,7 @@ def test_the_bar_of_a_raft_that_hides_its_log_is_explained_as_last_applied():
     cluster = Cluster(size=3, node=OpaqueRaft)
     cluster.client().set("x", 1)
 
-    text = written(LogLayout(cluster.view, Space(560, 11, 8)).picture.texts)
+    text = written(LogPictureLayout(cluster.view, Space(560, 11, 8)).picture.texts)
     assert "lastapplied" in text
     assert "commitindex" not in text
 
@@ -276,7 +278,7 @@ def test_a_chosen_key_is_not_called_absent_while_all_servers_are_down():
     for name in cluster.server_ids:
         cluster.crash(name)
 
-    assert StoreLayout(followed(cluster.view), Space(560, 11, 8), ["x"]).keys == []
+    assert StorePictureLayout(followed(cluster.view), Space(560, 11, 8), ["x"]).keys == []
 
 
 def test_copies_are_not_counted_where_a_snapshot_may_hold_one():
@@ -327,7 +329,7 @@ def test_both_painters_paint_every_shape(seed):
     panel = Given(0)
     plot = PanelFigure(panel)
     for view, space, _ in list(cases(seed))[::7]:
-        for layout in (LogLayout(view, space), StoreLayout(followed(view), space)):
+        for layout in (LogPictureLayout(view, space), StorePictureLayout(followed(view), space)):
             picture = panel.drawn = layout.picture
             words = [text.words + text.strong for text in picture.texts]
             outlined = sum(bool(box.outline) for box in picture.boxes)
@@ -350,7 +352,7 @@ def test_a_heading_says_stale_only_if_all_its_servers_are():
     count = 0
     for view in moments(0):
         stores = followed(view)
-        for text in StoreLayout(stores, Space(700, 11, 8)).picture.texts:
+        for text in StorePictureLayout(stores, Space(700, 11, 8)).picture.texts:
             if text.words.endswith(" stale"):
                 assert set(servers_named(text.words)) <= set(stores.servers_in("stale"))
                 count += 1
@@ -370,7 +372,7 @@ def test_servers_have_headings_unless_all_differences_are_stacked(
     cluster.client().set("color", "green")
     cluster.client().set("note", value)
     cluster.run_for(500)
-    texts = StoreLayout(followed(cluster.view), Space(300, 11, 8)).picture.texts
+    texts = StorePictureLayout(followed(cluster.view), Space(300, 11, 8)).picture.texts
     assert ("S1 S2" in [text.words for text in texts]) == has_headings
     assert [text.words for text in texts].count("S3 stale:") == (0 if has_headings else 2)
 
@@ -386,8 +388,8 @@ def test_a_long_value_leaves_room_for_other_keys_and_commands():
     client.set("terms", "pay in sixty days " * 30)
     cluster.run_for(200)
 
-    assert len(StoreLayout(followed(cluster.view), Space(410, 11, 7)).keys) == 5
-    assert len(LogLayout(cluster.view, Space(410, 11, 4)).listed_lines) > 1
+    assert len(StorePictureLayout(followed(cluster.view), Space(410, 11, 7)).keys) == 5
+    assert len(LogPictureLayout(cluster.view, Space(410, 11, 4)).listed_lines) > 1
     assert "1 committed entry" in remark(followed(cluster.view))  # not the log's lag
 
 
@@ -397,7 +399,7 @@ def test_a_key_that_does_not_fit_does_not_keep_out_smaller_ones():
         cluster.client().set(key, 1)
     cluster.run_for(200)
 
-    assert StoreLayout(followed(cluster.view), Space(410, 11, 4)).keys == ["a", "b"]
+    assert StorePictureLayout(followed(cluster.view), Space(410, 11, 4)).keys == ["a", "b"]
 
 
 @pytest.mark.parametrize("separator", "/:-_")
@@ -417,6 +419,6 @@ def test_a_busy_picture_does_not_say_that_a_key_agrees_while_a_follower_lacks_it
     client.set("lock", "held")
     cluster.run_for(500)
     client.set("lock", "free")  # Only the leader and the stale server have this value now.
-    layout = StoreLayout(followed(cluster.view), Space(300, 11, 20), is_busy=True)
+    layout = StorePictureLayout(followed(cluster.view), Space(300, 11, 20), is_busy=True)
     words = [text.words for text in layout.picture.texts]
     assert words.index("lock") < words.index(AGREEMENT) < words.index("city")

@@ -56,7 +56,7 @@ from widgets.views.log.picture_list import (
     PADDING_PX,
     RED_FATES,
     STRUCK_FATES,
-    LogList,
+    PictureList,
     command_colour,
 )
 
@@ -93,7 +93,7 @@ TITLES = {
 }
 
 
-class LogLayout:
+class LogPictureLayout:
     """Lays out the logs with as many of `chosen_indexes` as fit, starting at the first.
 
     By default, it shows the indexes around the end of the most up-to-date log.
@@ -128,7 +128,7 @@ class LogLayout:
         self._choose_columns()
         self._hovers = [_hover(line) for line in self._lines]
         self._row_px = round(2.5 * space.text_px) if self.has_commands else space.line_px + 1
-        self.command_list = LogList([], space, VALUE_LINES)
+        self.command_list = PictureList([], space, VALUE_LINES)
         self.picture = self._draw()
 
     @property
@@ -439,20 +439,20 @@ class LogLayout:
 
     # ---- the list
 
-    def _list_above_notes(self, legend: str, top: float) -> LogList:
+    def _list_above_notes(self, legend: str, top: float) -> PictureList:
         """The list that fits between `top` and the notes, leaving room for a note on omissions."""
         space = self._space
         lines = self._listable_lines
         # To reserve room for the note on omissions, assume that only one line will be listed.
         notes_px = space.line_px * len(self._notes(lines[:1], legend, 0))
         room = space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
-        command_list = LogList(lines, space, VALUE_LINES)
+        command_list = PictureList(lines, space, VALUE_LINES)
         if self._chosen_indexes:
             if space.height_px is not None:
                 command_list.keep_first(room)
         elif len(lines) > room or command_list.row_count(lines) > room:
             # Not all commands fit, so cut long values: one command gets at most half of the rows.
-            command_list = LogList(lines, space, min(max(room // 2 - 1, 1), VALUE_LINES))
+            command_list = PictureList(lines, space, min(max(room // 2 - 1, 1), VALUE_LINES))
             command_list.keep_newest(self._newest_index, room)
         return command_list
 

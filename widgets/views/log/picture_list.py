@@ -29,7 +29,7 @@ RED_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.LOST)
 STRUCK_FATES = (*RED_FATES, Fate.SKIPPED)
 
 
-class LogList:
+class PictureList:
     """Lists some of the `candidates`. A value takes at most `value_rows` rows after its key.
 
     Attributes:

@@ -94,7 +94,7 @@ class Block(Struct, frozen=True):
         return bool(self.cells[0].holders)
 
 
-class StoreLayout:
+class StorePictureLayout:
     """Lays out as many of `chosen_keys` as fit; by default, the keys that differ or changed last.
 
     Attributes:

@@ -17,7 +17,7 @@ from widgets import LivePlot
 from widgets.view_data.shapes import Space
 from widgets.views.log.log_grid import log_state
 from widgets.views.log.log_lines import end_text
-from widgets.views.log.log_picture import LogLayout
+from widgets.views.log.log_picture import LogPictureLayout
 
 CLIENTS = [f"C{number}" for number in range(2, 32)]
 
@@ -60,7 +60,7 @@ def test_the_end_of_the_most_up_to_date_log_is_in_view_and_never_called_behind(s
         logs = {name: [entry.term for entry in it.log] for name, it in view.servers.items()}
         best = max(logs.values(), key=lambda terms: (terms[-1], len(terms)))
         state = log_state(view, None, 10)
-        layout = LogLayout(view, Space(360, 11, 4))
+        layout = LogPictureLayout(view, Space(360, 11, 4))
         assert state["first"] <= len(best) <= state["last"]
         assert state["newest"] == len(best)
         assert len(best) in layout.indexes

@@ -13,7 +13,7 @@ from widgets import LivePlot
 from widgets.view_data.shapes import Space
 from widgets.views.log.log_grid import log_state
 from widgets.views.log.log_lines import log_lines, with_retries
-from widgets.views.log.log_picture import LogLayout
+from widgets.views.log.log_picture import LogPictureLayout
 
 
 def drawn_text(plot: LivePlot) -> str:
@@ -40,7 +40,7 @@ def test_a_live_plot_shows_the_write_of_each_of_three_leaders():
 
     text = drawn_text(LivePlot(cluster))
     assert all(gate in text for gate in gates.values())
-    listed = LogLayout(cluster.view, Space(420, 11, 3)).listed_lines
+    listed = LogPictureLayout(cluster.view, Space(420, 11, 3)).listed_lines
     assert [line.entry.command.value for line in listed] == list(gates.values())
 
 
@@ -111,12 +111,12 @@ def test_a_rival_that_has_already_won_is_called_the_leader():
 def test_every_cell_has_its_term():
     view = by_hand({"S1": "71 " * 5 + "72 " * 12}).view
     view.servers["S1"] = replace(view.servers["S1"], commit_index=17)
-    words = [text.words for text in LogLayout(view, Space(700, 11, 4)).picture.texts]
+    words = [text.words for text in LogPictureLayout(view, Space(700, 11, 4)).picture.texts]
     assert (words.count("71"), words.count("72")) == (5, 12)
 
 
 def picture_texts(cluster: Cluster, lines: int = 4) -> list[str]:
-    picture = LogLayout(cluster.view, Space(460, 11, lines)).picture
+    picture = LogPictureLayout(cluster.view, Space(460, 11, lines)).picture
     return [text.words + text.strong for text in picture.texts]
 
 
@@ -129,7 +129,7 @@ def test_the_list_prefers_a_write_to_no_ops_and_says_which_it_skips():
         cluster.run_for(200)
     texts = picture_texts(cluster)
     assert "15–19 are no-ops" in texts[texts.index("SET seats 11") + 1]
-    drawn = LogLayout(cluster.view, Space(460, 11, 4)).picture.texts
+    drawn = LogPictureLayout(cluster.view, Space(460, 11, 4)).picture.texts
     gap = next(text for text in drawn if "no-ops" in text.words)
     assert [text for text in drawn if text.y == gap.y] == [gap]
 

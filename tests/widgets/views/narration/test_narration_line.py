@@ -11,7 +11,7 @@ from raftcore.staging import by_hand
 from widgets import Lab, StatusLine
 from widgets.play.branch import Branch
 from widgets.play.frame import LabState
-from widgets.play.frame_source import Pane
+from widgets.play.frame_source import FrameSource
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.views.narration.narration import NarrationLine
@@ -42,10 +42,10 @@ def test_after_a_step_it_tells_the_latest_event(led: Cluster):
 
 def told_while_playing(cluster: Cluster, span_ms: int) -> list[str]:
     """The sentence of the paused lab, and those that follow it after Play."""
-    pane, line, told = Pane(Branch(1, cluster)), NarrationLine(), []
-    pane.attach(line)
+    source, line, told = FrameSource(Branch(1, cluster)), NarrationLine(), []
+    source.attach(line)
     for passed_ms in range(span_ms):
-        pane.publish(pane.moment_at(None), LabState(playing=passed_ms > 0), lambda show: show())
+        source.publish(source.moment_at(None), LabState(playing=passed_ms > 0), lambda show: show())
         told.append(line.state["text"])
         cluster.run_for(1)
     return [text for text, _ in groupby(told) if text]

@@ -11,7 +11,7 @@ from raftcore import Cluster, Config
 from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
 from widgets.view_data.shapes import Space
-from widgets.views.stores.store_picture import StoreLayout
+from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.store_rows import key_row
 from widgets.views.stores.stores import Standing, StoreKeys, most_advanced
 
@@ -20,7 +20,11 @@ def test_a_small_picture_has_the_keys_that_differ_and_then_those_written_last():
     keys = StoreKeys()
     keys.follow(two_leaders().view)
     assert keys.differing == ["balance", "color", "mykey"]
-    assert set(StoreLayout(keys, Space(400, 11, 5)).keys) == {*keys.differing, "city", "name"}
+    assert set(StorePictureLayout(keys, Space(400, 11, 5)).keys) == {
+        *keys.differing,
+        "city",
+        "name",
+    }
 
 
 def test_numbers_in_keys_sort_by_their_value():
@@ -121,7 +125,7 @@ def test_a_difference_that_lag_does_not_explain_is_divergence():
         assert {name, keys.reference.id} <= set(keys.servers_in("diverged"))
         assert name != keys.reference.id
         assert keys.servers_in("stale") == [isolated.id]
-        assert StoreLayout(keys, Space(400, 11, 1)).keys == ["order-3"]
+        assert StorePictureLayout(keys, Space(400, 11, 1)).keys == ["order-3"]
         assert followed(wrong, "seat").standings == keys.standings
 
 
@@ -225,7 +229,7 @@ def test_values_line_up_and_only_those_that_differ_are_shaded():
     cluster.client().set("city", "Berlin")
     cluster.run_for(200)
 
-    picture = StoreLayout(followed(cluster.view), Space(500, 11, 20)).picture
+    picture = StorePictureLayout(followed(cluster.view), Space(500, 11, 20)).picture
     texts = {text.words + text.strong: text for text in picture.texts}
     assert texts["new"].x == texts["Berlin"].x < texts["old"].x == texts["not set"].x
     assert [box.hover for box in picture.boxes if box.fill == "shade"] == ["old", "not set"]

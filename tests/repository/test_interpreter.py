@@ -1,4 +1,4 @@
-"""Only the files that CONTRIBUTING.md lists look at their callers or change the interpreter."""
+"""Only the files that internals.md lists look at their callers or change the interpreter."""
 
 import ast
 import re
@@ -80,7 +80,7 @@ class Source:
 
 
 def listed_uses() -> dict[str, set[str]]:
-    text = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs/develop/internals.md").read_text(encoding="utf-8")
     section = text.partition("## Uses of the interpreter")[2].partition("\n## ")[0]
     listed = defaultdict(set)
     for file, uses in re.findall(r"(?m)^\| `(.+?)` \| (.+?) \|", section):

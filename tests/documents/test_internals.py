@@ -1,4 +1,4 @@
-"""The table of other projects' internals in CONTRIBUTING.md names files and tests that exist."""
+"""The table of other projects' internals in internals.md names files and tests that exist."""
 
 import re
 
@@ -6,7 +6,7 @@ from helpers.paths import ROOT
 
 
 def test_each_internal_names_its_files_and_a_test():
-    text = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs/develop/internals.md").read_text(encoding="utf-8")
     section = text.partition("## Internals of other projects")[2].partition("\n## ")[0]
     _heading, _rule, *rows = re.findall(r"(?m)^\| .* \| (.*) \| (.*) \|$", section)
     assert rows

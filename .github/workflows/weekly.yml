@@ -1,4 +1,5 @@
 # Finds what a new Python, a new version of a dependency or a new seed breaks, before a user does.
+# It also checks all scenes in a browser, of which each push sees only a sample.
 # See "Continuous integration" in CONTRIBUTING.md.
 name: Weekly
 on:
@@ -21,3 +22,23 @@ jobs:
           python-version: "3.x"
           check-latest: true
       - run: make test-newest PYTHON=python
+
+  scenes:
+    runs-on: ubuntu-24.04
+    container: # as in ci.yml
+      image: python:3.11-bookworm
+      options: --privileged --init
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "22"
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - run: ALL_CASES=1 .ci/run test-browser

@@ -44,7 +44,7 @@ NPM := $(shell command -v npm)
 # Some machines tell Python to keep no compiled files. Then each kernel and each worker process would compile the whole lab.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: help setup usable-venv lab go-nodes test test-all test-rest test-long test-marked test-slow test-browser test-go test-site test-lowest test-newest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-search pictures tidy pins clean
+.PHONY: help setup usable-venv lab go-nodes test test-all test-rest test-long test-marked test-slow test-browser test-go test-site test-lowest test-newest coverage check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-search pictures tidy pins clean
 
 help:
 	@echo 'make lab      open your copy of the labs, my-labs, in JupyterLab (PORT=8890, OPTIONS=--no-browser)'
@@ -54,6 +54,7 @@ help:
 	@echo '              make test-rest runs only those others, or one part of them: make test-long, test-slow, test-browser, test-go or test-site'
 	@echo 'make test-lowest   play a lab and build the tables with the lowest versions that pyproject.toml allows'
 	@echo 'make test-newest   run the tests with the latest dependencies, the future options of pandas, and more and fresh seeds (FIRST_SEED=$(FIRST_SEED))'
+	@echo 'make coverage report the branch coverage of the tests without a browser, or of some of them (TESTS=tests/storage)'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try the project and the predictions with $(SEEDS) seeds (before a release: SEEDS=50, over an hour of processor time)'
 	@echo 'make dist     build the wheel and the source archive in dist'
@@ -164,6 +165,19 @@ test-browser: $(TOOLS)
 
 test-site: $(TOOLS) site
 	@$(PYTEST) tests/site
+
+# Every branch of these should have a test, so the report lists what is missing.
+FULLY_TESTED := raftcore/consensus/*,raftcore/storage/*,raftcore/statemachine/*,raftcore/server.py,raftcore/trace/*
+PACKAGES := $(dir $(wildcard raftcore/*/__init__.py)) raftcore/server.py widgets/
+
+# Measuring slows the tests down, so those that need real time are left out.
+coverage: $(TOOLS)
+	@$(PYTEST) $(NO_BROWSER) -m 'not real_time' -o faulthandler_timeout=1800 --cov --cov-report=html $(TESTS)
+	@$(HERE)/coverage report --include='$(FULLY_TESTED)' --show-missing --skip-covered
+	@echo; echo 'Lines and branches that ran, by package:'
+	@for package in $(sort $(PACKAGES)); do \
+	    printf '%6s %%  %s\n' "$$($(HERE)/coverage report --include="$$package*" --format=total)" $$package; \
+	done
 
 # check and tidy leave a user's own files alone: they take only those that git tracks.
 # They go through xargs, since on Windows their names are too long for one command.

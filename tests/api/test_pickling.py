@@ -125,26 +125,35 @@ def test_an_error_comes_back_with_its_sentence(kind: type[Exception]) -> None:
 
 
 @pytest.mark.parametrize("how", [pickle.dumps, cloudpickle.dumps, copy.copy, copy.deepcopy])
-def test_a_cluster_says_what_to_send_instead(how: Callable[[object], object]) -> None:
+def test_a_cluster_says_what_to_send_instead(
+    how: Callable[[object], object], subtests: pytest.Subtests
+) -> None:
     cluster = Cluster(size=3)
     for value in (cluster, [cluster], cluster.client("C1")):
         if how is copy.copy and value is not cluster:
             continue  # the copy of a list has the cluster itself
-        with pytest.raises(
-            errors.NotSendableError,
-            match=r"pickled.*cluster\.scenario.*cluster\.recording",
+        with (
+            subtests.test(value=value),
+            pytest.raises(
+                errors.NotSendableError,
+                match=r"pickled.*cluster\.scenario.*cluster\.recording",
+            ),
         ):
             how(value)
     cluster.run_for(100)  # and goes on
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("how", [pickle.dumps, cloudpickle.dumps, copy.copy, copy.deepcopy])
-def test_a_lab_and_its_parts_say_what_to_send_instead(how: Callable[[object], object]) -> None:
+def test_a_lab_and_its_parts_say_what_to_send_instead(
+    how: Callable[[object], object], subtests: pytest.Subtests
+) -> None:
     cluster = Cluster(size=3)
     cluster.run_for(500)
     with Lab(cluster) as lab:
         for screen in (lab, Ring(cluster), ModelExplorer(ModelPath(Bounds()))):
             sentence = f"{type(screen).__name__} .*pickled.*cluster.scenario.*cluster.recording"
-            with pytest.raises(errors.NotSendableError, match=sentence):
+            with (
+                subtests.test(type(screen).__name__),
+                pytest.raises(errors.NotSendableError, match=sentence),
+            ):
                 how(screen)

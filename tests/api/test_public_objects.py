@@ -83,15 +83,18 @@ def is_documented(kind: type, name: str) -> bool:
 
 
 @pytest.mark.parametrize("code", OBJECTS)
-def test_an_object_has_what_it_lists_and_nothing_else(code: str, names: dict[str, Any]):
+def test_an_object_has_what_it_lists_and_nothing_else(
+    code: str, names: dict[str, Any], subtests: pytest.Subtests
+):
     value = eval(code, names)
     listed = [name for name in dir(value) if not name.startswith("_")]
     assert [name for name in listed if not hasattr(value, name)] == []
     assert [name for name in listed if not is_documented(type(value), name)] == []
     for name in ("sped", "kvStore", ""):
-        with pytest.raises(AttributeError):
-            setattr(value, name, 2)
-        assert not hasattr(value, name)
+        with subtests.test(name=name):
+            with pytest.raises(AttributeError):
+                setattr(value, name, 2)
+            assert not hasattr(value, name)
 
 
 @needs_posix("raftcore.live")

@@ -121,15 +121,16 @@ def test_a_violation_as_text() -> None:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_an_incomplete_trace_raises_no_error(seed: int) -> None:
+def test_an_incomplete_trace_raises_no_error(seed: int, subtests: pytest.Subtests) -> None:
     run = run_of(seed)
     for gap in (2, 3, 5):
-        monitor = Monitor(run.trace.server_ids, run.config)
-        created = [event for event in run.trace if isinstance(event, ev.Created)]
-        monitor.absorb(
-            [*created, *(event for number, event in enumerate(run.trace) if number % gap)]
-        )
-        assert monitor.violations
+        with subtests.test(gap=gap):
+            monitor = Monitor(run.trace.server_ids, run.config)
+            created = [event for event in run.trace if isinstance(event, ev.Created)]
+            monitor.absorb(
+                [*created, *(event for number, event in enumerate(run.trace) if number % gap)]
+            )
+            assert monitor.violations
 
 
 def test_check_trace_finds_the_same() -> None:

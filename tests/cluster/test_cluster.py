@@ -321,12 +321,13 @@ def test_the_scenario_contains_applied_actions_but_no_refused_ones() -> None:
     )
 
 
-def test_a_cluster_without_a_trace_runs_but_has_no_view() -> None:
+def test_a_cluster_without_a_trace_runs_but_has_no_view(subtests: pytest.Subtests) -> None:
     cluster = Cluster(3, trace=False)
     assert cluster.client("C1").set("x", 1)
     assert cluster.leader in cluster.server_ids
-    for look in (lambda: cluster.view, lambda: cluster.trace):
-        with pytest.raises(ControlError, match=r"no trace.*trace=False"):
+    reads = {"view": lambda: cluster.view, "trace": lambda: cluster.trace}
+    for case, look in reads.items():
+        with subtests.test(case), pytest.raises(ControlError, match=r"no trace.*trace=False"):
             look()
 
 

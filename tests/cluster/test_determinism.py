@@ -97,16 +97,17 @@ def test_actions_between_events_of_one_instant_come_last_in_it(config: Config) -
     assert again.trace.to_bytes() == cluster.trace.to_bytes()
 
 
-def test_refused_actions_and_reads_of_the_state_change_nothing() -> None:
+def test_refused_actions_and_reads_of_the_state_change_nothing(subtests: pytest.Subtests) -> None:
     """The order in which clients and links were first used has no effect."""
     cluster = Cluster(5, 3)
-    for refused in (
-        lambda: cluster.set_link("S5", "S4", loss=7),
-        lambda: cluster.set_link("S4", "C2", delay_ms=(5, 1)),
-        lambda: cluster.partition({"C9"}, {"S1", "S9"}),
-        lambda: cluster.restart("S1"),
-    ):
-        with pytest.raises(RaftLabError):
+    calls = {
+        "invalid loss": lambda: cluster.set_link("S5", "S4", loss=7),
+        "invalid delay": lambda: cluster.set_link("S4", "C2", delay_ms=(5, 1)),
+        "unknown server": lambda: cluster.partition({"C9"}, {"S1", "S9"}),
+        "restart of a running server": lambda: cluster.restart("S1"),
+    }
+    for case, refused in calls.items():
+        with subtests.test(case), pytest.raises(RaftLabError):
             refused()
     cluster.client("C2")
     cluster.set_link("S1", "S2", loss=0.5)

@@ -61,7 +61,6 @@ def logs_of(cluster: Cluster) -> list[str]:
     ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("figure", FIGURES)
 def test_every_figure_is_the_state_at_0_ms_and_leads_to_equal_logs(figure: str) -> None:
     cluster = drawn(figure)
@@ -299,7 +298,6 @@ def test_random_logs_can_be_reached() -> None:
     assert len({str(logs) for logs, _ in found}) > 200
 
 
-@pytest.mark.slow
 def test_shrinking_leaves_out_logs_that_do_not_matter() -> None:
     rules = Rules(answer_request_vote=deny_every_vote)
     logs = {"S1": "1 1 2", "S3": "1"}

@@ -87,13 +87,14 @@ def test_events_match_the_deliveries() -> None:
         assert event.reason is Reason.LOST
 
 
-def test_deliveries_are_the_same_without_events() -> None:
+def test_deliveries_are_the_same_without_events(subtests: pytest.Subtests) -> None:
     for faults in ({}, {"loss": 0.3, "duplication": 0.3, "reordering": 0.3}):
-        looked_at, unseen = Net(), Net(traced=False)
-        for net in (looked_at, unseen):
-            net.become(**faults)
-            net.send()
-        assert looked_at.arrived == unseen.arrived
+        with subtests.test(faults=faults):
+            looked_at, unseen = Net(), Net(traced=False)
+            for net in (looked_at, unseen):
+                net.become(**faults)
+                net.send()
+            assert looked_at.arrived == unseen.arrived
 
 
 def test_later_messages_overtake_late_replies() -> None:

@@ -92,20 +92,23 @@ def test_messages_are_released_in_any_order() -> None:
     assert cluster.violations == ()
 
 
-def test_a_released_message_meets_the_server_and_the_link_as_they_are_then() -> None:
+def test_a_released_message_meets_the_server_and_the_link_as_they_are_then(
+    subtests: pytest.Subtests,
+) -> None:
     for break_it, reason in (
         (lambda cluster: cluster.crash("S2"), Reason.SERVER_DOWN),
         (lambda cluster: cluster.cut("S1", "S2"), Reason.LINK_CUT),
     ):
-        cluster, message = with_entries_in_flight()
-        cluster.hold_message(message)
-        break_it(cluster)
-        cluster.run_for(100)
-        assert message in cluster.view.held_ms
-        cluster.release_message(message)
-        (end,) = ends_of(cluster, message)
-        assert isinstance(end, MessageDropped)
-        assert end.reason is reason
+        with subtests.test(reason=reason):
+            cluster, message = with_entries_in_flight()
+            cluster.hold_message(message)
+            break_it(cluster)
+            cluster.run_for(100)
+            assert message in cluster.view.held_ms
+            cluster.release_message(message)
+            (end,) = ends_of(cluster, message)
+            assert isinstance(end, MessageDropped)
+            assert end.reason is reason
 
 
 def test_neither_a_restart_nor_a_heal_releases_a_message() -> None:

@@ -98,9 +98,16 @@ def test_regions_that_are_added_later_keep_a_given_delay(delay_ms: tuple[float, 
     assert Config(delay_ms=delay_ms).replace(**PLACES).delay_ms == delay_ms
 
 
-def test_regions_replace_the_default_delay_with_a_warning_only_if_it_was_given():
+def test_regions_replace_the_default_delay_with_a_warning_only_if_it_was_given(
+    subtests: pytest.Subtests,
+):
     config = Config(delay_ms=(10, 20))
-    for copy in (config, config.replace(loss=0.1), pickle.loads(pickle.dumps(config))):
-        with pytest.warns(UserWarning, match="delay_ms"):
+    configs = {
+        "original": config,
+        "replaced": config.replace(loss=0.1),
+        "pickled": pickle.loads(pickle.dumps(config)),
+    }
+    for case, copy in configs.items():
+        with subtests.test(case), pytest.warns(UserWarning, match="delay_ms"):
             Cluster(config=copy, **PLACES)
     assert pickle.loads(pickle.dumps(Config())).replace(**PLACES).delay_ms == (0.1, 0.5)

@@ -116,13 +116,13 @@ def test_a_server_is_live_but_its_store_log_and_copies_keep_their_moment(cluster
     assert cluster.create_server() in servers
 
 
-def test_a_server_that_the_run_no_longer_has_says_so():
+def test_a_server_that_the_run_no_longer_has_says_so(subtests: pytest.Subtests):
     owner = SimpleNamespace(view=Cluster(size=5).view)
     server = Servers(owner)["S5"]
     owner.view = Cluster(size=3).view
     assert server.id in repr(server)
     for name in set(dir(server)) - {"id"}:
-        with pytest.raises(ServerNotFound, match=r"S5.*S1, S2, S3"):
+        with subtests.test(name), pytest.raises(ServerNotFound, match=r"S5.*S1, S2, S3"):
             getattr(server, name)
 
 
@@ -170,9 +170,11 @@ def test_a_write_points_to_a_client(cluster, write):
         exec(write, names)
 
 
-def test_assigning_the_servers_or_to_an_entry_points_to_a_client(cluster):
+def test_assigning_the_servers_or_to_an_entry_points_to_a_client(
+    cluster, subtests: pytest.Subtests
+):
     for write in ("cluster.servers = {}", "cluster.servers['S1'].log[1].term = 9"):
-        with pytest.raises(AttributeError, match="client"):
+        with subtests.test(write), pytest.raises(AttributeError, match="client"):
             exec(write, {"cluster": cluster})
 
 
@@ -181,7 +183,7 @@ def test_a_server_is_its_name_in_a_text(cluster):
     assert (str(server), f"crash {server}", f"{server:>3}") == ("S1", "crash S1", " S1")
 
 
-def test_every_method_that_changes_a_list_or_dict_is_refused(cluster):
+def test_every_method_that_changes_a_list_or_dict_is_refused(cluster, subtests: pytest.Subtests):
     store = cluster.servers["S1"].kv_store
     attempts = [(), (0,), ("city",), ([2, 1],), ({"x": 1},), (0, 5), ("x", 5)]
     for value in (store, store["seats"]):
@@ -191,7 +193,7 @@ def test_every_method_that_changes_a_list_or_dict_is_refused(cluster):
                 with suppress(Exception):
                     getattr(changed, name)(*arguments)
                 if changed != value:
-                    with pytest.raises(TypeError, match="client"):
+                    with subtests.test(name, value=value), pytest.raises(TypeError, match="client"):
                         getattr(value, name)(*arguments)
 
 
@@ -217,15 +219,17 @@ def test_other_first_guesses_get_a_short_remedy(cluster):
     assert "flip_bit" not in str(caught.value)
 
 
-def test_servers_are_a_mapping(cluster):
+def test_servers_are_a_mapping(cluster, subtests: pytest.Subtests):
     assert "S4" not in cluster.servers
     assert cluster.servers.get("S4") is None
     for name in ("S4", None, 0, ["S1"]):
-        with pytest.raises(ServerNotFound, match="S1, S2, S3"):
+        with subtests.test(name=name), pytest.raises(ServerNotFound, match="S1, S2, S3"):
             cluster.servers[name]
 
 
-def test_indexes_and_equality_of_a_log_do_not_depend_on_snapshots(cluster):
+def test_indexes_and_equality_of_a_log_do_not_depend_on_snapshots(
+    cluster, subtests: pytest.Subtests
+):
     shorter = cluster.servers["S1"].log
     cluster.take_snapshot("S1")
     for city in ("Rome", "Bern"):
@@ -240,10 +244,10 @@ def test_indexes_and_equality_of_a_log_do_not_depend_on_snapshots(cluster):
         assert log[::-1] == list(reversed(log))
         assert pickle.loads(pickle.dumps(log[6])) in log
         for index in (0, slice(0, 2), 7, -7):
-            with pytest.raises(IndexError, match="to 6"):
+            with subtests.test(log=log, index=index), pytest.raises(IndexError, match="to 6"):
                 log[index]
     for index in (4, slice(4, None), -3):
-        with pytest.raises(IndexError, match="snapshot"):
+        with subtests.test(index=index), pytest.raises(IndexError, match="snapshot"):
             compacted[index]
 
 
@@ -277,7 +281,7 @@ def test_displays_are_brief_and_show_the_content(cluster):
         assert len(shown) < 3_000
 
 
-def test_an_action_on_several_servers_affects_all_or_none(cluster):
+def test_an_action_on_several_servers_affects_all_or_none(cluster, subtests: pytest.Subtests):
     for method in (cluster.pause, cluster.resume, cluster.crash, cluster.restart):
         method("S3")
         before = copy(cluster.servers)
@@ -288,9 +292,10 @@ def test_an_action_on_several_servers_affects_all_or_none(cluster):
             (("S1", "S4"), ServerNotFound),
             (("S1", "S3"), ControlError),
         ]:
-            with pytest.raises(error):
-                method(*names)
-            assert cluster.servers == before
+            with subtests.test(method.__name__, names=names):
+                with pytest.raises(error):
+                    method(*names)
+                assert cluster.servers == before
         method("S1", "S2")
         assert len({(server.alive, server.paused) for server in cluster.servers.values()}) == 1
 

@@ -27,18 +27,22 @@ def test_keywords_change_the_config(make: Callable[..., Cluster]):
 
 
 @pytest.mark.parametrize("call", [*CLUSTERS, Config, PRODUCTION.replace, Cluster().set_config])
-def test_mistakes_name_the_setting(call: Callable[..., object]):
+def test_mistakes_name_the_setting(call: Callable[..., object], subtests: pytest.Subtests):
     for name in asdict(PRODUCTION):
-        with pytest.raises(ConfigError, match=f"did you mean '{name}'"):
-            call(**{f"{name}x": 1})
-        with pytest.raises(ConfigError, match=name):
-            call(**{name: "wrong"})
+        with subtests.test(name):
+            with pytest.raises(ConfigError, match=f"did you mean '{name}'"):
+                call(**{f"{name}x": 1})
+            with pytest.raises(ConfigError, match=name):
+                call(**{name: "wrong"})
 
 
-def test_a_setting_that_cannot_change_says_so_and_changes_nothing():
+def test_a_setting_that_cannot_change_says_so_and_changes_nothing(subtests: pytest.Subtests):
     cluster = Cluster()
     for name in asdict(PRODUCTION).keys() - TIMING:
-        with pytest.raises(ConfigError, match=rf"can't change.*Cluster\({name}="):
+        with (
+            subtests.test(name),
+            pytest.raises(ConfigError, match=rf"can't change.*Cluster\({name}="),
+        ):
             cluster.set_config(loss=0.1, **{name: getattr(PRODUCTION, name)})
     assert cluster.config == Config()
 

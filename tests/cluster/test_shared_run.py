@@ -138,11 +138,13 @@ def test_decompression_is_bounded():
         Cluster.from_url(packed(bytes(10 * MAX_JSON_BYTES)))
 
 
-def test_an_address_without_a_run_and_a_site_with_one_are_refused(url: str):
+def test_an_address_without_a_run_and_a_site_with_one_are_refused(
+    url: str, subtests: pytest.Subtests
+):
     with pytest.raises(ConfigError, match="not a link"):
         Cluster.from_url(SITE)
     for site in (url, f"{SITE}lite/lab/index.html?path=00_tour.ipynb", f"{SITE} "):
-        with pytest.raises(ConfigError, match="front page"):
+        with subtests.test(site=site), pytest.raises(ConfigError, match="front page"):
             Cluster().to_url(site)
 
 
@@ -154,12 +156,13 @@ def test_a_link_imports_no_foreign_code(url: str, rule: str):
     assert "this" not in sys.modules
 
 
-def test_a_run_with_a_function_of_ones_own_has_no_link():
+def test_a_run_with_a_function_of_ones_own_has_no_link(subtests: pytest.Subtests):
     rules = Rules(start_election=lambda me: election.start_election(me))  # noqa: PLW0108
     swapped = Cluster()
     swapped.swap_rules(rules)
-    for cluster in (Cluster(rules=rules), swapped):
-        with pytest.raises(ControlError, match="which a link can't carry"):
+    clusters = {"initial rules": Cluster(rules=rules), "swapped rules": swapped}
+    for case, cluster in clusters.items():
+        with subtests.test(case), pytest.raises(ControlError, match="which a link can't carry"):
             cluster.to_url(SITE)
 
 

@@ -71,7 +71,9 @@ def test_a_custom_command_says_how_to_convert_a_whole_float():
 
 @pytest.mark.parametrize("fault", ["crash", "pause", "isolate"])
 @pytest.mark.parametrize("stage", ["elected", "changing", "no leader"])
-def test_a_change_that_waits_for_a_majority_says_so(fault: str, stage: str):
+def test_a_change_that_waits_for_a_majority_says_so(
+    fault: str, stage: str, subtests: pytest.Subtests
+):
     cluster = Cluster(size=3)
     if stage != "no leader":
         cluster.time_out("S1")
@@ -82,6 +84,7 @@ def test_a_change_that_waits_for_a_majority_says_so(fault: str, stage: str):
     for name in ("S2", "S3"):
         getattr(cluster, fault)(name)
     cluster.run_for(2_000)
-    for change in (cluster.add_server, partial(cluster.remove_server, "S3")):
-        with pytest.raises(ControlError, match="majority"):
+    changes = {"add": cluster.add_server, "remove": partial(cluster.remove_server, "S3")}
+    for case, change in changes.items():
+        with subtests.test(case), pytest.raises(ControlError, match="majority"):
             change()

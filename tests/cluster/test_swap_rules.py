@@ -236,12 +236,15 @@ def test_a_refused_swap_changes_nothing(
     ],
 )
 def test_a_swap_with_an_invalid_rule_name_is_refused_now_and_for_later(
-    rule: CustomRule, said: str
+    rule: CustomRule, said: str, subtests: pytest.Subtests
 ) -> None:
     cluster = running_cluster()
     before = cluster.scenario
     for at_ms in (cluster.now_ms, cluster.now_ms + 100):
-        with pytest.raises((ConfigError, UnknownRulesError), match=said):
+        with (
+            subtests.test(at_ms=at_ms),
+            pytest.raises((ConfigError, UnknownRulesError), match=said),
+        ):
             cluster.act(act.SwapRules(at_ms, (rule,)))
     cluster.run_for(200)
     assert cluster.scenario == before

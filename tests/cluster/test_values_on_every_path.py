@@ -95,7 +95,9 @@ def test_every_reader_gets_what_every_writer_wrote(tmp_path_factory, value) -> N
     [(1, 2), {1}, {1: 2}, Counter("a"), b"a", float("inf"), "\ud800", 10**5_000],
     ids=lambda value: type(value).__name__,
 )
-def test_what_json_would_change_is_refused_before_any_change(value) -> None:
+def test_what_json_would_change_is_refused_before_any_change(
+    value, subtests: pytest.Subtests
+) -> None:
     def own(store):
         store.setdefault("own", []).append(value)
 
@@ -106,11 +108,11 @@ def test_what_json_would_change_is_refused_before_any_change(value) -> None:
     cluster = Cluster(size=1, commands=[put, own, give])
     client = cluster.client()
     for way in ("set", "cas", "argument", "keyword"):
-        with pytest.raises(CommandError):
+        with subtests.test(way), pytest.raises(CommandError):
             writers(client, value)[way]()
     assert cluster.scenario.actions == ()
     for name in ("own", "give"):
-        with pytest.raises(CommandFailedError):
+        with subtests.test(name), pytest.raises(CommandFailedError):
             client.call(name)
     assert cluster.servers["S1"].kv_store == {}
 

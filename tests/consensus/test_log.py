@@ -92,7 +92,7 @@ def test_term_before_the_first_entry_is_known() -> None:
     )
 
 
-def test_gaps_and_compaction_outside_the_log_are_refused() -> None:
+def test_gaps_and_compaction_outside_the_log_are_refused(subtests: pytest.Subtests) -> None:
     it = log("1 1 2")
     it.compact(1)
     with pytest.raises(
@@ -100,8 +100,9 @@ def test_gaps_and_compaction_outside_the_log_are_refused() -> None:
     ):
         it.replace_from(5, (Entry(2),))
     for index in (0, 4):
-        with pytest.raises(
-            ValueError, match=f"from 1 to 3, so it can't be compacted up to {index}"
+        with (
+            subtests.test(index=index),
+            pytest.raises(ValueError, match=f"from 1 to 3, so it can't be compacted up to {index}"),
         ):
             it.compact(index)
 

@@ -64,14 +64,15 @@ RPCS = [
 
 
 @pytest.mark.parametrize("rpc", RPCS, ids=lambda rpc: type(rpc).__name__)
-def test_any_rpc_of_a_later_term_makes_a_follower(rpc: object) -> None:
+def test_any_rpc_of_a_later_term_makes_a_follower(rpc: object, subtests: pytest.Subtests) -> None:
     for role in ("follower", "candidate", "leader"):
-        network = RaftNetwork(3)
-        if role != "follower":
-            network.campaign("S1", heard_by="S2" if role == "leader" else "")
-        network.step("S1", rpc)
-        assert (network.state("S1").role, network.state("S1").current_term) == (FOLLOWER, 7)
-        assert network.disks["S1"][0].current_term == 7
+        with subtests.test(role):
+            network = RaftNetwork(3)
+            if role != "follower":
+                network.campaign("S1", heard_by="S2" if role == "leader" else "")
+            network.step("S1", rpc)
+            assert (network.state("S1").role, network.state("S1").current_term) == (FOLLOWER, 7)
+            assert network.disks["S1"][0].current_term == 7
 
 
 def test_node_starts_as_follower_with_its_saved_state() -> None:

@@ -17,16 +17,22 @@ def quiet_cluster(seed: int = 0, **settings) -> Cluster:
 @pytest.mark.parametrize("hits_leader", [True, False])
 @pytest.mark.parametrize("fault, cause", [("crash", "crashed"), ("pause", "paused")])
 def test_a_missing_majority(
-    command: str, has_session: bool, hits_leader: bool, fault: str, cause: str
+    command: str,
+    has_session: bool,
+    hits_leader: bool,
+    fault: str,
+    cause: str,
+    subtests: pytest.Subtests,
 ):
     for seed in sample(range(8), every=4):
-        cluster = quiet_cluster(seed)
-        if has_session:
-            cluster.client().set("x", 0)
-        names = [cluster.leader, *cluster.followers] if hits_leader else cluster.followers
-        getattr(cluster, fault)(*names[:3])
-        with pytest.raises(UnknownOutcomeError, match=f"{cause}.*majority"):
-            cluster.client().run(command)
+        with subtests.test(seed=seed):
+            cluster = quiet_cluster(seed)
+            if has_session:
+                cluster.client().set("x", 0)
+            names = [cluster.leader, *cluster.followers] if hits_leader else cluster.followers
+            getattr(cluster, fault)(*names[:3])
+            with pytest.raises(UnknownOutcomeError, match=f"{cause}.*majority"):
+                cluster.client().run(command)
 
 
 @pytest.mark.parametrize("seed", range(8))

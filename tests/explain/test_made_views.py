@@ -373,10 +373,13 @@ def test_client_will_find_the_leader_paused() -> None:
     assert asked(view, latest=dropped) == Mentions("S1 … paused … C1 … elected … §8")
 
 
-def test_waiting_clients_are_named() -> None:
+def test_waiting_clients_are_named(subtests: pytest.Subtests) -> None:
     operation = OperationView("C1", 1, Set("x", "1"), 900.0)
     for pending, names in (({"C2": replace(operation, client="C2")}, "C2"), ({}, "none")):
-        with pytest.raises(ClientNotFound, match=f"waiting clients: {names}$"):
+        with (
+            subtests.test(waiting=names),
+            pytest.raises(ClientNotFound, match=f"waiting clients: {names}$"),
+        ):
             why_pending(cluster_view(leader(), pending=pending), operation)
 
 

@@ -385,17 +385,21 @@ def test_an_operation_of_an_earlier_view_is_recognized() -> None:
     assert why_pending(cluster.view, operation) == why_pending(cluster.view, waiting(cluster.view))
 
 
-def test_other_arguments_are_rejected() -> None:
+def test_other_arguments_are_rejected(subtests: pytest.Subtests) -> None:
     cluster = led_by_s1(3)
     ask_s1(cluster, wait_ms=0)
-    for question in (
-        why_no_leader,
-        lambda run: why_not_committed(run, 1),
-        lambda run: why_pending(run, waiting(cluster.view)),
-    ):
-        with pytest.raises(
-            ConfigError,
-            match=(r"not a view.*cluster\.view.*view_at"),
+    questions = {
+        "why_no_leader": why_no_leader,
+        "why_not_committed": lambda run: why_not_committed(run, 1),
+        "why_pending": lambda run: why_pending(run, waiting(cluster.view)),
+    }
+    for case, question in questions.items():
+        with (
+            subtests.test(case),
+            pytest.raises(
+                ConfigError,
+                match=(r"not a view.*cluster\.view.*view_at"),
+            ),
         ):
             question(cluster)
     with pytest.raises(

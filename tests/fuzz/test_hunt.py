@@ -157,7 +157,6 @@ def test_interrupted_hunt_leaves_no_process() -> None:
     assert multiprocessing.active_children() == []
 
 
-@pytest.mark.slow
 def test_rules_that_cannot_be_pickled_are_tested_on_one_core() -> None:
     one_at_a_time = Lock()
 
@@ -179,7 +178,6 @@ def test_invalid_seed_is_refused_when_its_turn_comes() -> None:
         hunt(seeds=chain([7], ["many"]), cores=1)  # type: ignore[list-item]
 
 
-@pytest.mark.slow
 def test_undecided_run_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(runner, "MAX_CHECK_STEPS", 1)
     messages: list[str] = []

@@ -95,11 +95,11 @@ def test_a_notebook_can_interrupt_a_watch(cluster: LiveCluster):
         signal.setitimer(signal.ITIMER_REAL, 0)
 
 
-def test_what_no_client_can_ask_is_refused(cluster: LiveCluster):
+def test_what_no_client_can_ask_is_refused(cluster: LiveCluster, subtests: pytest.Subtests):
     async def ask() -> None:
         async with LiveClient(cluster.data) as client:
             for key in (5, "\ud800"):
-                with pytest.raises(CommandError):
+                with subtests.test(key=key), pytest.raises(CommandError):
                     await anext(client.watch(key))
             with pytest.raises(ServerNotFound):
                 await client.run("GET x", through="S9")

@@ -85,16 +85,17 @@ def test_new_directories_survive_a_power_failure(tmp_path: Path, monkeypatch: py
     assert synced == [data.path.stat().st_ino]
 
 
-def test_a_directory_that_others_may_enter_is_refused(tmp_path: Path):
+def test_a_directory_that_others_may_enter_is_refused(tmp_path: Path, subtests: pytest.Subtests):
     """They could use the cluster."""
     data = create_cluster(tmp_path / "data", 1)
     for mode in (0o710, 0o701):
-        data.path.chmod(mode)
-        with pytest.raises(
-            ConfigError,
-            match=(r"other users.*chmod 700"),
-        ):
-            open_cluster(data.path)
+        with subtests.test(mode=oct(mode)):
+            data.path.chmod(mode)
+            with pytest.raises(
+                ConfigError,
+                match=(r"other users.*chmod 700"),
+            ):
+                open_cluster(data.path)
 
 
 @pytest.mark.slow
@@ -158,13 +159,14 @@ def test_a_new_server_may_restart_after_its_first_write_has_failed(tmp_path: Pat
     asyncio.run(start_and_stop())
 
 
-def test_a_new_cluster_does_not_continue_an_old_log(tmp_path: Path):
+def test_a_new_cluster_does_not_continue_an_old_log(tmp_path: Path, subtests: pytest.Subtests):
     tmp_path.chmod(0o700)
     for name in ("S2", "clients.trace"):
-        (tmp_path / name).mkdir()
-        with pytest.raises(ConfigError, match=f"{name} .*earlier cluster"):
-            create_cluster(tmp_path, 3)
-        (tmp_path / name).rmdir()
+        with subtests.test(name):
+            (tmp_path / name).mkdir()
+            with pytest.raises(ConfigError, match=f"{name} .*earlier cluster"):
+                create_cluster(tmp_path, 3)
+            (tmp_path / name).rmdir()
     assert create_cluster(tmp_path, np.int64(3), voters=np.int64(2)) == open_cluster(tmp_path)
 
 

@@ -169,7 +169,6 @@ def test_search_is_deterministic_and_from_a_path_visits_only_its_successors() ->
     assert rest.model_path().path == model_path.path
 
 
-@pytest.mark.slow
 def test_search_from_a_violation_ends_at_once() -> None:
     explored = explore(ANY_TERM)
     again = explore(explored.model_path())
@@ -241,7 +240,6 @@ def test_bounds_that_are_too_small_do_not_pass() -> None:
     assert re.search(r"never happened: .*elected, .*commits\.", str(explored))
 
 
-@pytest.mark.slow
 def test_rule_that_is_never_called_does_not_pass() -> None:
     def nonsense(*_: object) -> None:
         raise AssertionError

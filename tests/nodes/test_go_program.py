@@ -85,7 +85,9 @@ def test_a_worker_gets_the_same_object(node):
 
 @pytest.mark.parametrize("version", [None, "1.19.8"])
 @needs_posix("a shell script as go")
-def test_without_a_supported_go_it_says_what_to_install(monkeypatch, tmp_path, version):
+def test_without_a_supported_go_it_says_what_to_install(
+    monkeypatch, tmp_path, version, subtests: pytest.Subtests
+):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setattr(go_program, "DEBIAN_GO_PATH", tmp_path)
@@ -93,10 +95,14 @@ def test_without_a_supported_go_it_says_what_to_install(monkeypatch, tmp_path, v
         (tmp_path / "go").write_text(f"#!/bin/sh\necho go{version}\n", encoding="utf-8")
         (tmp_path / "go").chmod(0o755)
     missing = new_etcd()
-    for use in (missing.build, lambda: Cluster(node=missing)):
-        with pytest.raises(RuleError, match=r"apt install golang-etcd.* go-nocgo=1\.26") as raised:
-            use()
-        assert (version or "not on the PATH") in str(raised.value)
+    uses = {"build": missing.build, "Cluster": lambda: Cluster(node=missing)}
+    for case, use in uses.items():
+        with subtests.test(case):
+            with pytest.raises(
+                RuleError, match=r"apt install golang-etcd.* go-nocgo=1\.26"
+            ) as raised:
+                use()
+            assert (version or "not on the PATH") in str(raised.value)
 
 
 @needs_go

@@ -181,7 +181,7 @@ def test_any_text_survives_edn(text):
 # ---- CSV
 
 
-def test_each_table_becomes_a_file(tmp_path):
+def test_each_table_becomes_a_file(tmp_path, subtests: pytest.Subtests):
     cluster = run_of(3).fork()
     cluster.submit(Set("a\rb", "1"), client="C9")
     cluster.recording.to_csv(tmp_path / "new" / "folder")
@@ -189,17 +189,18 @@ def test_each_table_becomes_a_file(tmp_path):
         f"{name}.csv" for name in TABLES
     }
     for name in TABLES:
-        with (tmp_path / "new" / "folder" / f"{name}.csv").open(
-            encoding="utf-8-sig", newline=""
-        ) as file:
-            head, *lines = csv.reader(file)
-        table = getattr(cluster.recording, name)
-        assert head == list(table.columns)
-        ours = [
-            ["" if pd.isna(value) else str(value) for value in row]
-            for row in table.itertuples(index=False)
-        ]
-        assert lines == ours, name
+        with subtests.test(name):
+            with (tmp_path / "new" / "folder" / f"{name}.csv").open(
+                encoding="utf-8-sig", newline=""
+            ) as file:
+                head, *lines = csv.reader(file)
+            table = getattr(cluster.recording, name)
+            assert head == list(table.columns)
+            ours = [
+                ["" if pd.isna(value) else str(value) for value in row]
+                for row in table.itertuples(index=False)
+            ]
+            assert lines == ours, name
 
 
 def test_a_tilde_is_the_home_folder(tmp_path, monkeypatch):
@@ -241,7 +242,7 @@ def test_no_text_becomes_a_formula_and_pandas_can_restore_each(tmp_path):
 @pytest.mark.parametrize(
     "made", [lambda: run_of(3), lambda: Cluster(size=3)], ids=["full", "empty"]
 )
-def test_each_table_becomes_a_parquet_file(made, tmp_path):
+def test_each_table_becomes_a_parquet_file(made, tmp_path, subtests: pytest.Subtests):
     run = made().recording
     run.save_tables(tmp_path / "new" / "folder")
     run.save_tables(tmp_path / "new" / "folder")  # over the old ones
@@ -249,30 +250,31 @@ def test_each_table_becomes_a_parquet_file(made, tmp_path):
         f"{name}.parquet" for name in TABLES
     }
     for name in TABLES:
-        path, table = tmp_path / "new" / "folder" / f"{name}.parquet", getattr(run, name)
-        # test_values_in_tables.py compares the columns of values.
-        table = table.drop(columns=["value", "result", "arguments", "changes"], errors="ignore")
-        table = table.astype(dict.fromkeys(table.select_dtypes("category"), "str"))
-        read = pd.read_parquet(path, columns=list(table))
-        assert list(map(str, read.dtypes)) == list(map(str, table.dtypes))
-        pd.testing.assert_frame_equal(read, table, check_dtype=False)
-        file = pq.ParquetFile(path)
-        columns = (
-            [
-                file.metadata.row_group(0).column(number)
-                for number in range(file.metadata.num_columns)
-            ]
-            if len(table)
-            else []
-        )
-        assert {encoding for column in columns for encoding in column.encodings} <= {
-            "PLAIN",
-            "RLE",
-            "RLE_DICTIONARY",
-        }
-        assert {column.compression for column in columns} <= {"SNAPPY"}
-        nulls = {field: file.read().column(field).null_count for field in table}
-        assert nulls == table.isna().sum().to_dict()  # a time that is absent is null, not NaN
+        with subtests.test(name):
+            path, table = tmp_path / "new" / "folder" / f"{name}.parquet", getattr(run, name)
+            # test_values_in_tables.py compares the columns of values.
+            table = table.drop(columns=["value", "result", "arguments", "changes"], errors="ignore")
+            table = table.astype(dict.fromkeys(table.select_dtypes("category"), "str"))
+            read = pd.read_parquet(path, columns=list(table))
+            assert list(map(str, read.dtypes)) == list(map(str, table.dtypes))
+            pd.testing.assert_frame_equal(read, table, check_dtype=False)
+            file = pq.ParquetFile(path)
+            columns = (
+                [
+                    file.metadata.row_group(0).column(number)
+                    for number in range(file.metadata.num_columns)
+                ]
+                if len(table)
+                else []
+            )
+            assert {encoding for column in columns for encoding in column.encodings} <= {
+                "PLAIN",
+                "RLE",
+                "RLE_DICTIONARY",
+            }
+            assert {column.compression for column in columns} <= {"SNAPPY"}
+            nulls = {field: file.read().column(field).null_count for field in table}
+            assert nulls == table.isna().sum().to_dict()  # a time that is absent is null, not NaN
 
 
 def test_the_tables_of_a_run_that_goes_on_are_of_one_moment(tmp_path, monkeypatch):

@@ -108,18 +108,20 @@ def test_a_live_plot_has_the_values_that_clients_get(kind, parts):
 
 
 @every_kind
-def test_other_tools_read_the_exported_values(kind, tmp_path):
+def test_other_tools_read_the_exported_values(kind, tmp_path, subtests: pytest.Subtests):
     cluster, values = written(kind)
     cluster.recording.save_tables(tmp_path)
     cluster.recording.to_csv(tmp_path)
     path = tmp_path / "operations.parquet"
-    for rows in (
-        plain(pd.read_parquet(path)[["operation", "value_text"]]),
-        pl.read_parquet(path).select("operation", "value_text").rows(),
-        duckdb.sql(f"SELECT operation, value_text FROM '{path}'").fetchall(),
-    ):
-        read = [text and decode_value(text) for operation, text in rows if operation == "set"]
-        assert exactly(read) == exactly(values)
+    rows_by_reader = {
+        "pandas": plain(pd.read_parquet(path)[["operation", "value_text"]]),
+        "Polars": pl.read_parquet(path).select("operation", "value_text").rows(),
+        "DuckDB": duckdb.sql(f"SELECT operation, value_text FROM '{path}'").fetchall(),
+    }
+    for case, rows in rows_by_reader.items():
+        with subtests.test(case):
+            read = [text and decode_value(text) for operation, text in rows if operation == "set"]
+            assert exactly(read) == exactly(values)
     changes = pd.read_csv(tmp_path / "operations.csv", dtype=str)["changes"].dropna()
     assert exactly(changes.map(json.loads)) == exactly(
         {f"put{number}": value} for number, value in enumerate(values)
@@ -155,20 +157,29 @@ def test_exported_numbers_are_numbers_whatever_else_the_runs_hold(tmp_path):
 
 
 @pytest.mark.parametrize("other", [7, 0.5, None, "Oslo", True, [1], {"a": 1}, 10**30])
-def test_a_key_with_numbers_is_analysed_as_numbers_whatever_other_keys_hold(other):
+def test_a_key_with_numbers_is_analysed_as_numbers_whatever_other_keys_hold(
+    other, subtests: pytest.Subtests
+):
     cluster = Cluster(size=1)
     for stock in (120, 9, 1197):
         cluster.client().set("stock", stock)
         cluster.client().set("other", other)
     run = cluster.recording
-    for table in (run.stores, run.entries, run.log, run.operations):
-        stock = table.query("key == 'stock'")
-        assert stock["value"].max() == 1197
-        assert list(stock.sort_values("value")["value"]) == [9, 120, 1197]
-        assert list(stock.query("value > 100")["value"]) == [120, 1197]
-        assert stock.groupby("key")["value"].mean()["stock"] == 442
-        assert list(px.line(stock, y="value").data[0].y) == [120, 9, 1197]
-        assert len(table.query("value == 1197")) == 1
+    tables = {
+        "stores": run.stores,
+        "entries": run.entries,
+        "log": run.log,
+        "operations": run.operations,
+    }
+    for case, table in tables.items():
+        with subtests.test(case):
+            stock = table.query("key == 'stock'")
+            assert stock["value"].max() == 1197
+            assert list(stock.sort_values("value")["value"]) == [9, 120, 1197]
+            assert list(stock.query("value > 100")["value"]) == [120, 1197]
+            assert stock.groupby("key")["value"].mean()["stock"] == 442
+            assert list(px.line(stock, y="value").data[0].y) == [120, 9, 1197]
+            assert len(table.query("value == 1197")) == 1
 
 
 def test_the_reason_for_a_refusal_stays_text():

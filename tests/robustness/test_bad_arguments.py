@@ -31,14 +31,16 @@ WRITERS = ("save", "to_edn", "to_csv", "save_tables")
 
 
 @pytest.mark.parametrize("path", [5, None, b"bytes"])
-def test_what_is_no_path_gets_a_sentence(run: Cluster, path: object) -> None:
-    calls = [
-        *(getattr(run.recording, name) for name in WRITERS),
-        run.scenario.save,
-        partial(to_html, run),
-    ]
-    for call in calls:
-        with pytest.raises(RaftLabError, match="is not a path"):
+def test_what_is_no_path_gets_a_sentence(
+    run: Cluster, path: object, subtests: pytest.Subtests
+) -> None:
+    calls = {
+        **{f"recording.{name}": getattr(run.recording, name) for name in WRITERS},
+        "scenario.save": run.scenario.save,
+        "to_html": partial(to_html, run),
+    }
+    for case, call in calls.items():
+        with subtests.test(case), pytest.raises(RaftLabError, match="is not a path"):
             call(path)
 
 

@@ -373,7 +373,6 @@ def a_cluster_in_trouble() -> Cluster:
     return cluster
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("case", REFUSED)
 def test_a_refusal_says_what_would_be_right_and_changes_nothing(case: str) -> None:
     do, error, sentence = REFUSED[case]

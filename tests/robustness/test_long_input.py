@@ -63,11 +63,13 @@ def test_an_initial_log_has_a_limit() -> None:
         Scenario.from_json(changed('"logs": {}', f'"logs": {{"S1": "{"1 " * (LONGEST_LOG + 1)}"}}'))
 
 
-def test_the_recording_of_a_run_from_the_latest_initial_term_can_be_loaded(tmp_path: Path) -> None:
+def test_the_recording_of_a_run_from_the_latest_initial_term_can_be_loaded(
+    tmp_path: Path, subtests: pytest.Subtests
+) -> None:
     cluster = Cluster(size=1, logs={"S1": str(LATEST_TERM)}, term=LATEST_TERM)
     cluster.run_for(500)
     cluster.recording.save(tmp_path / "run.parquet")
     assert Recording.load(tmp_path / "run.parquet").elections["term"].tolist() == [LATEST_TERM + 1]
     for start in ({"term": LATEST_TERM + 1}, {"logs": {"S1": str(LATEST_TERM + 1)}}):
-        with pytest.raises(ConfigError, match=f"{LATEST_TERM:,}"):
+        with subtests.test(start=start), pytest.raises(ConfigError, match=f"{LATEST_TERM:,}"):
             Cluster(**start)

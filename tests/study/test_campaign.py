@@ -296,14 +296,17 @@ def test_others_can_read_a_dataset_whose_files_began_with_other_types(
     assert pd.read_parquet(tmp_path).sort_values("seed")["a"].fillna(0).tolist() == [0, 1, 0.5]
 
 
-def test_dataset_of_another_function_is_refused(workers, tmp_path: Path):
+def test_dataset_of_another_function_is_refused(workers, tmp_path: Path, subtests: pytest.Subtests):
     measured(first_election, seeds=2, executor=workers, path=tmp_path)
     for run, other in (
         (elect_two, {}),
         (first_election, {"parameters": grid(size=[3])}),
         (partial(first_election, size=5), {}),
     ):
-        with pytest.raises(FileError, match="functions or parameters"):
+        with (
+            subtests.test(run=run, arguments=other),
+            pytest.raises(FileError, match="functions or parameters"),
+        ):
             measured(run, seeds=2, executor=workers, path=tmp_path, **other)
 
 
@@ -334,9 +337,14 @@ def test_interrupt_ends_local_processes():
     assert set(active_children()) <= before
 
 
-def test_mistake_in_the_functions_ends_the_campaign(workers, tmp_path: Path):
+def test_mistake_in_the_functions_ends_the_campaign(
+    workers, tmp_path: Path, subtests: pytest.Subtests
+):
     for seeds in (1, 10_000):
-        with pytest.raises(RuntimeError, match=r"every run.*failed.* ZeroDivisionError: "):
+        with (
+            subtests.test(seeds=seeds),
+            pytest.raises(RuntimeError, match=r"every run.*failed.* ZeroDivisionError: "),
+        ):
             measured(lambda seed: seed // 0, seeds=seeds, executor=workers, path=tmp_path)
     assert list(tmp_path.iterdir()) == []
 
@@ -405,7 +413,7 @@ def test_a_measure_can_not_replace_a_parameter(workers):
 
 
 @pytest.mark.parametrize("points", [grid, partial(draws, 9)])
-def test_points_take_the_same_values_from_a_grid_and_at_random(points):
+def test_points_take_the_same_values_from_a_grid_and_at_random(points, subtests: pytest.Subtests):
     chosen = points(loss=np.linspace(0, 1, 2), rules={"Raft": Rules()})
     assert sorted((point["loss"], point["rules"].name) for point in chosen) == [
         (0, "Raft"),
@@ -416,7 +424,10 @@ def test_points_take_the_same_values_from_a_grid_and_at_random(points):
         (0.3, "a list of values"),
         ({3, 5}, "a list of values"),
     ):
-        with pytest.raises(ConfigError, match=f"size=.* must .*{sentence}"):
+        with (
+            subtests.test(size=wrong),
+            pytest.raises(ConfigError, match=f"size=.* must .*{sentence}"),
+        ):
             points(size=wrong)
 
 

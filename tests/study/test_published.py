@@ -91,7 +91,7 @@ def test_the_earliest_timeout_is_as_in_the_thesis():
     assert mean_ms == pytest.approx(100 + 100 * earliest_timeout(4), abs=4)
 
 
-def test_formulas_of_the_thesis_agree_with_the_simulation():
+def test_formulas_of_the_thesis_agree_with_the_simulation(subtests: pytest.Subtests):
     """One-way latency 0.2 of the range, so 18 % of the votes are split."""
     runs, low, latency = 300, 200.0, 20.0
     config = replace(PAPER_NETWORK, delay_ms=(latency, latency))
@@ -105,7 +105,7 @@ def test_formulas_of_the_thesis_agree_with_the_simulation():
         ((5, 4, 20), "latency=20 must be a fraction"),
         ((5, 2, 0.2), "alive=2 must be a majority"),
     ):
-        with pytest.raises(ConfigError, match=name):
+        with subtests.test(arguments=wrong), pytest.raises(ConfigError, match=name):
             expected_downtime(*wrong)
 
 

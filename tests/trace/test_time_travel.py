@@ -126,7 +126,6 @@ def test_forks_are_sorted_by_time_then_creation() -> None:
     assert cluster.forks == (*forks[1:], forks[0])
 
 
-@pytest.mark.slow
 def test_unreferenced_fork_is_forgotten() -> None:
     """Without a callback, in which Python can't raise, so that an interrupt would be lost."""
     cluster = Cluster(size=3, seed=7)

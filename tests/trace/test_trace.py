@@ -285,13 +285,13 @@ def test_log_views_never_change(steps: list[tuple[int, str, int]], chunks: int) 
         assert (len(view), view.last_index) == (len(model), len(model))
 
 
-def test_log_view_uses_the_papers_indexes() -> None:
+def test_log_view_uses_the_papers_indexes(subtests: pytest.Subtests) -> None:
     log = LogView().append((Entry(1), Entry(1), Entry(3)))
     assert [log.term_at(index) for index in range(4)] == [0, 1, 1, 3]
     assert log.window(2, 9) == (Entry(1), Entry(3))
     assert log.window(-4, 1) == (Entry(1),)
     for index in (0, 4, -1):
-        with pytest.raises(IndexError, match=f"index {index};.* 1 … 3"):
+        with subtests.test(index=index), pytest.raises(IndexError, match=f"index {index};.* 1 … 3"):
             log[index]
 
 

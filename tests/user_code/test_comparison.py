@@ -158,7 +158,9 @@ def test_a_lease_that_becomes_valid_again_after_a_transfer_is_reported() -> None
 # ---- rules that misbehave
 
 
-def test_a_rule_that_raises_or_does_not_return_is_reported_and_ends_the_run() -> None:
+def test_a_rule_that_raises_or_does_not_return_is_reported_and_ends_the_run(
+    subtests: pytest.Subtests,
+) -> None:
     def broken(me: NodeState, request: RequestVote) -> RequestVoteReply:
         raise LookupError(request.candidate_id)
 
@@ -170,15 +172,16 @@ def test_a_rule_that_raises_or_does_not_return_is_reported_and_ends_the_run() ->
         (broken, LIMIT_S, "raised LookupError"),
         (endless, 0.1, "has not returned for"),
     ):
-        cluster = Cluster(
-            3, seed=7, rules=replace(compared(answer_request_vote=rule), timeout_s=timeout_s)
-        )
-        with pytest.raises(RuleError, match=said):
-            cluster.run_for(2_000)
-        difference = str(cluster.rule_difference)
-        assert said in difference
-        assert difference == Mentions("reference … no error")
-        assert difference.count("the rule ") == 1
+        with subtests.test(rule.__name__):
+            cluster = Cluster(
+                3, seed=7, rules=replace(compared(answer_request_vote=rule), timeout_s=timeout_s)
+            )
+            with pytest.raises(RuleError, match=said):
+                cluster.run_for(2_000)
+            difference = str(cluster.rule_difference)
+            assert said in difference
+            assert difference == Mentions("reference … no error")
+            assert difference.count("the rule ") == 1
 
 
 def test_a_rule_that_changes_its_arguments_does_not_change_what_its_reference_sees() -> None:

@@ -217,7 +217,6 @@ def test_an_exception_in_a_rule_is_reported_with_its_line_and_a_short_traceback(
     assert caught.value.__suppress_context__ or caught.value.__context__ is None
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("rule", RAISED, ids=lambda rule: rule.__name__)
 def test_a_hunt_finds_what_a_rule_raises_with_its_seed(rule) -> None:
     found = hunt(Rules(answer_request_vote=rule), seeds=1, cores=1, on_progress=silent)

@@ -49,7 +49,7 @@ def test_equal_values_are_kept_once_even_after_a_restart() -> None:
     assert len(set(map(id, texts))) == 10
 
 
-def test_what_json_would_change_is_refused_wherever_it_is() -> None:
+def test_what_json_would_change_is_refused_wherever_it_is(subtests: pytest.Subtests) -> None:
     cycle: list[Any] = []
     cycle += [cycle] * 1_000
     numbers = [nan, inf, -inf, 10**MAX_DIGITS, -(10**MAX_DIGITS)]
@@ -57,7 +57,7 @@ def test_what_json_would_change_is_refused_wherever_it_is() -> None:
     others = [(), {1}, b"a", date.min, {1: 2}, {"a": 1, None: 2}, "\ud800", cycle]
     for bad in (*numbers, *subclasses, *others):
         for value in ([bad], {"a": bad}, [1, 0.5, bad, "a"], [[1], {"a": [0.5, bad]}, None]):
-            with pytest.raises(CommandError):
+            with subtests.test(value=value), pytest.raises(CommandError):
                 encode_value(value)
 
 

@@ -163,25 +163,26 @@ def broken() -> Cluster:
     return cluster
 
 
-def test_a_broken_run_refuses_to_continue_and_says_why(broken: Cluster):
+def test_a_broken_run_refuses_to_continue_and_says_why(broken: Cluster, subtests: pytest.Subtests):
     before, actions = broken.trace.to_bytes(), broken.scenario.actions
     sentence = (
         r"interrupted .* ms \(RuleError: .* ZeroDivisionError: a student's mistake \(line "
         r".*\)\).* fork\(at_ms=\d+\)"
     )
-    for go_on in (
-        lambda: broken.run_for(1),
-        lambda: broken.run_for(0),
-        lambda: broken.run_to(broken.now_ms),
-        broken.step,
-        lambda: broken.run_until(has_leader),
-        lambda: broken.client("C1").set("x", 1),
-        lambda: broken.submit("SET x 1"),
-        lambda: broken.crash("S1"),
-        broken.heal,
-        broken.create_server,
-    ):
-        with pytest.raises(IncompleteStepError, match=sentence):
+    calls = {
+        "run_for(1)": lambda: broken.run_for(1),
+        "run_for(0)": lambda: broken.run_for(0),
+        "run_to": lambda: broken.run_to(broken.now_ms),
+        "step": broken.step,
+        "run_until": lambda: broken.run_until(has_leader),
+        "set": lambda: broken.client("C1").set("x", 1),
+        "submit": lambda: broken.submit("SET x 1"),
+        "crash": lambda: broken.crash("S1"),
+        "heal": broken.heal,
+        "create_server": broken.create_server,
+    }
+    for case, go_on in calls.items():
+        with subtests.test(case), pytest.raises(IncompleteStepError, match=sentence):
             go_on()
     assert (broken.trace.to_bytes(), broken.scenario.actions) == (before, actions)
 

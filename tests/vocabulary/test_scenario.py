@@ -278,7 +278,9 @@ def sent(function: str, rule: str = "answer_request_vote") -> Scenario:
 
 @pytest.mark.usefixtures("strangers")
 @pytest.mark.parametrize("rule", ["answer_request_vote", "server"])
-def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
+def test_no_module_is_imported_because_a_file_names_it(
+    rule: str, subtests: pytest.Subtests
+) -> None:
     scenario = sent("sent_along:vote", rule)
     with pytest.raises(
         UnknownRulesError,
@@ -289,13 +291,19 @@ def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
     with pytest.raises(UnknownRulesError):
         adapt_run(recording).begin_fork(0.0)
     for what in ("code", "test"):
-        text = share.run_as_text(recording, 0.0, what)
-        assert "# The rule" in text if rule != "server" else "Rulebook(server=my_server)" in text
-        with pytest.raises(NameError):
-            exec(
-                text + "\n" + text.partition("def ")[2].partition("(")[0] + "()" * (what == "test"),
-                {},
+        with subtests.test(what):
+            text = share.run_as_text(recording, 0.0, what)
+            assert (
+                "# The rule" in text if rule != "server" else "Rulebook(server=my_server)" in text
             )
+            with pytest.raises(NameError):
+                exec(
+                    text
+                    + "\n"
+                    + text.partition("def ")[2].partition("(")[0]
+                    + "()" * (what == "test"),
+                    {},
+                )
 
 
 def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied() -> None:

@@ -136,9 +136,16 @@ def test_a_refused_action_changes_nothing(later_ms: float) -> None:
     for run in (cluster, untouched):
         run.crash("S3")
         run.run_for(0)
+    # There are thousands of cases, so a subtest for each would take seconds.
     for action, field in wrong_ones():
-        with pytest.raises(RaftLabError):
+        try:
             cluster.act(replace(action, at_ms=later_ms) if field != "at_ms" else action)
+        except RaftLabError:
+            continue
+        except Exception as error:
+            error.add_note(f"caused by the invalid {field} of {action!r}")
+            raise
+        pytest.fail(f"the invalid {field} of {action!r} was accepted")
     assert cluster.scenario == untouched.scenario
     assert Scenario.from_json(cluster.scenario.to_json()) == untouched.scenario
     assert not cluster._world.clients
@@ -148,7 +155,7 @@ def test_a_refused_action_changes_nothing(later_ms: float) -> None:
     cluster.fork()
 
 
-def test_missing_field_gets_a_plain_sentence() -> None:
+def test_missing_field_gets_a_plain_sentence(subtests: pytest.Subtests) -> None:
     cluster = Cluster(3)
     for action, said in (
         (act.Partition(0.0, 5), "groups=5 must be a list"),
@@ -159,22 +166,25 @@ def test_missing_field_gets_a_plain_sentence() -> None:
         (act.SetLink(50.0, "S1", "S2", loss=2), "loss=2 is not a probability"),
         (act.CreateServer(50.0, "Bob"), "'Bob'.*server's name"),
     ):
-        with pytest.raises(ConfigError, match=said):
+        with subtests.test(action=action), pytest.raises(ConfigError, match=said):
             cluster.act(action)
     with pytest.raises(ServerNotFound, match="no server 5; this cluster has S1 … S3"):
         cluster.act(act.Crash(50.0, 5))
 
 
-def test_refused_action_creates_no_server() -> None:
+def test_refused_action_creates_no_server(subtests: pytest.Subtests) -> None:
     cluster = Cluster(3)
-    for refused in (
-        lambda: cluster.set_link("C1", "S9", up=False),
-        lambda: cluster.partition({"C1", "S9"}),
-        lambda: cluster.submit(Set("x", "1"), client="C1", through="S9"),
-        lambda: cluster.submit("SET x", client="C1"),
-        lambda: cluster.set_link("C1", "C2", up=False),
-    ):
-        with pytest.raises(RaftLabError):
+    calls = {
+        "link to an unknown server": lambda: cluster.set_link("C1", "S9", up=False),
+        "partition with an unknown server": lambda: cluster.partition({"C1", "S9"}),
+        "command through an unknown server": lambda: cluster.submit(
+            Set("x", "1"), client="C1", through="S9"
+        ),
+        "incomplete command": lambda: cluster.submit("SET x", client="C1"),
+        "link between clients": lambda: cluster.set_link("C1", "C2", up=False),
+    }
+    for case, refused in calls.items():
+        with subtests.test(case), pytest.raises(RaftLabError):
             refused()
     assert not cluster._world.clients
 
@@ -313,16 +323,17 @@ def test_durations_with_a_unit_are_no_numbers(duration: Any) -> None:
         Cluster(1).run_for(duration)
 
 
-def test_numpy_booleans_are_booleans() -> None:
+def test_numpy_booleans_are_booleans(subtests: pytest.Subtests) -> None:
     assert as_bool(np.True_) is True
     assert repr(Link((1.0, 2.0), up=np.False_)) == repr(Link((1.0, 2.0), up=False))
     assert repr(Config(pre_vote=np.True_)) == repr(Config(pre_vote=True))
     assert repr(DiskState(sync_fails=np.True_)) == repr(DiskState(sync_fails=True))
     assert repr(Bounds(slow_disks=np.True_)) == repr(Bounds(slow_disks=True))
     for wrong in (np.True_, np.float64(1.0), "1", None):
-        with pytest.raises(ConfigError):
-            Cluster(seed=wrong)
-        assert as_int(wrong) is None
+        with subtests.test(seed=wrong):
+            with pytest.raises(ConfigError):
+                Cluster(seed=wrong)
+            assert as_int(wrong) is None
 
 
 def test_numpy_strings_leave_the_same_bytes() -> None:

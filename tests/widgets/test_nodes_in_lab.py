@@ -295,7 +295,6 @@ def test_a_check_without_its_input_is_not_checked():
     )
 
 
-@pytest.mark.slow
 def test_a_hunt_names_what_was_not_checked():
     said: list[str] = []
     assert hunt(node=Silent, seeds=1, cores=1, on_progress=said.append) is None
@@ -345,7 +344,6 @@ def test_servers_that_all_run_the_same_raft_are_not_labelled_with_it():
 # ---- the lab
 
 
-@pytest.mark.slow
 def test_a_cluster_with_nodes_can_be_rewound_undone_and_copied_as_code():
     cluster = eventful(PlainRaft, mixed=True).fork()
     with Lab(cluster, playing=False) as lab:
@@ -360,7 +358,6 @@ def test_a_cluster_with_nodes_can_be_rewound_undone_and_copied_as_code():
     assert names["cluster"].view.servers == cluster.trace.view_at(500).servers
 
 
-@pytest.mark.slow
 def test_a_loaded_recording_plays_without_its_node(tmp_path):
     eventful(Silent).recording.save(tmp_path / "run.parquet")
     run = Recording.load(tmp_path / "run.parquet")

@@ -4,7 +4,6 @@ import json
 import re
 from pathlib import Path
 
-import pytest
 from helpers.classes import QUESTION, answer, solve
 from helpers.paths import ROOT
 
@@ -38,7 +37,6 @@ def test_an_edited_answer_counts_and_the_guide_says_so(tmp_path: Path) -> None:
     assert "edits `predictions.json`, or deletes it and answers again, gets the point" in guide
 
 
-@pytest.mark.slow
 def test_a_run_counts_by_its_seed_and_not_by_the_name_of_its_file(tmp_path: Path) -> None:
     run = solve(tmp_path, "ada", "Two leaders").rename(tmp_path / "run (1).parquet")
     (damaged := tmp_path / "Two leaders.parquet").touch()

@@ -97,7 +97,7 @@ def test_a_question_changes_nothing_in_the_cluster() -> None:
     assert cluster.trace.to_bytes() == before
 
 
-def test_a_cluster_in_another_situation_is_refused() -> None:
+def test_a_cluster_in_another_situation_is_refused(subtests: pytest.Subtests) -> None:
     cluster, one_voter = Cluster(5), Cluster(5)
     cluster.run_for(500)
     one_voter.run_for(500)
@@ -118,7 +118,7 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
         ),
         "In which order does this happen to the next command?": one_voter,
     }.items():
-        with pytest.raises(ControlError, match="this question"):
+        with subtests.test(text), pytest.raises(ControlError, match="this question"):
             Prediction(text, unsuitable)
 
 

@@ -60,7 +60,7 @@ def test_a_cell_finds_its_answer_at_another_time_of_the_same_run(tmp_path: Path)
     assert saved.restore().verdict == first.verdict
 
 
-def test_a_damaged_file_is_named_and_kept(tmp_path: Path) -> None:
+def test_a_damaged_file_is_named_and_kept(tmp_path: Path, subtests: pytest.Subtests) -> None:
     path = tmp_path / "predictions.json"
     nested = '{"x": ' + "[" * 100_000
     for text in (
@@ -70,10 +70,11 @@ def test_a_damaged_file_is_named_and_kept(tmp_path: Path) -> None:
         nested,
         '{"format": "é"}',
     ):
-        path.write_text(text, encoding="latin-1")
-        with pytest.raises(FileError, match=r"answers to predictions|has the format"):
-            save_answer(path, answered([]))
-        assert path.read_text(encoding="latin-1") == text
+        with subtests.test(text=text):
+            path.write_text(text, encoding="latin-1")
+            with pytest.raises(FileError, match=r"answers to predictions|has the format"):
+                save_answer(path, answered([]))
+            assert path.read_text(encoding="latin-1") == text
 
 
 @pytest.mark.real_time

@@ -62,20 +62,21 @@ def submitted(folder: Path, layout: str, texts: tuple[str, ...]) -> list[SourceC
 @pytest.mark.parametrize("layout", ["file", "one cell", "cells", "notebooks"])
 @pytest.mark.parametrize("mistake", BROKEN)
 def test_only_the_exercise_with_the_error_reports_it(
-    mistake: str, layout: str, tmp_path: Path
+    mistake: str, layout: str, tmp_path: Path, subtests: pytest.Subtests
 ) -> None:
     for broken, working, missing in permutations([VOTE, ELECTION, OURS]):
         texts = BROKEN[mistake].replace("RULE", broken.rule), WORKING.replace("RULE", working.rule)
         for ordered in permutations(texts):
-            cells = submitted(tmp_path, layout, ordered)
-            [cell] = [cell for cell in cells if "# here" in cell.text]
-            line = cell.text.partition("# here")[0].count("\n") + 1
-            with pytest.raises(NotFound, match=f"Line {line} of {cell.place} .*syntax error"):
-                find_definition(cells, broken)
-            assert find_function(cells, working)(1, 2) == 7
-            with pytest.raises(NotFound, match="missing") as raised:
-                find_definition(cells, missing)
-            assert "syntax" not in str(raised.value)
+            with subtests.test(texts=ordered):
+                cells = submitted(tmp_path, layout, ordered)
+                [cell] = [cell for cell in cells if "# here" in cell.text]
+                line = cell.text.partition("# here")[0].count("\n") + 1
+                with pytest.raises(NotFound, match=f"Line {line} of {cell.place} .*syntax error"):
+                    find_definition(cells, broken)
+                assert find_function(cells, working)(1, 2) == 7
+                with pytest.raises(NotFound, match="missing") as raised:
+                    find_definition(cells, missing)
+                assert "syntax" not in str(raised.value)
 
 
 def test_a_broken_function_is_not_called_missing(tmp_path: Path) -> None:

@@ -98,7 +98,7 @@ def test_shrinking_keeps_the_cause_of_a_convergence_failure() -> None:
         names["test_the_run_with_seed_1"]()
 
 
-def test_linearizability_is_checked_without_convergence() -> None:
+def test_linearizability_is_checked_without_convergence(subtests: pytest.Subtests) -> None:
     """An isolated leader answers with an old value, and another server does not restart."""
     book = Rulebook(everywhere=Rules(answer_read=read_at_once), server=StartsOnce)
     cluster = Cluster(5, 1, Config(pre_vote=True, leader_guard=True), book)
@@ -113,9 +113,10 @@ def test_linearizability_is_checked_without_convergence() -> None:
     cluster.run_for(100)
     cluster.crash(next(name for name in cluster.server_ids if name not in (old, cluster.leader)))
     for wanted in ("Convergence", "Linearizability"):
-        failure = replay(cluster.scenario, book, wanted, cluster.now_ms)
-        assert failure
-        assert failure.violation.property == wanted
+        with subtests.test(wanted):
+            failure = replay(cluster.scenario, book, wanted, cluster.now_ms)
+            assert failure
+            assert failure.violation.property == wanted
 
 
 def apply_again(_session: Session | None, _entry: Entry) -> None:
@@ -276,7 +277,6 @@ def late_restart() -> Failure:
     return failure
 
 
-@pytest.mark.slow
 def test_idle_time_is_cut_out_and_a_needed_server_is_renamed() -> None:
     short = shrink(late_restart(), REFUSES_TO_START, silent)
     (crash,) = short.scenario.actions

@@ -230,7 +230,6 @@ def test_a_rule_can_be_tried_on_one_server_alone(lab: Lab) -> None:
     assert swaps == [(None, []), ("S2", ["answer_request_vote"])]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("_fewer_runs")
 def test_it_opens_a_lab_if_there_is_none() -> None:
     for output in cell_outputs.all_outputs():  # of other tests

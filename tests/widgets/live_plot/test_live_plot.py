@@ -57,7 +57,6 @@ def sent(plot: LivePlot) -> dict:
     return json.loads(plot.state["figure"])
 
 
-@pytest.mark.slow
 def test_by_default_it_shows_logs_stores_and_commit_indexes_and_follows_a_cell(cluster: Cluster):
     plot = LivePlot(cluster)
     write(cluster, "x", "2")
@@ -351,7 +350,6 @@ def test_frames_are_sent_only_by_its_pacer_and_only_the_latest(
     assert ticks[0](False) is None
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "function, said",
     [
@@ -374,7 +372,6 @@ def test_a_mistake_in_the_function_is_shown_in_place_and_the_lab_goes_on(
         assert lab.notice == ""
 
 
-@pytest.mark.slow
 def test_styles_and_traces_of_the_user_are_sent_and_stay(cluster: Cluster):
     plot = LivePlot(cluster, "commit_index")
     sent(plot)

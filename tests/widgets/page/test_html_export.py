@@ -288,7 +288,6 @@ def first_violations(cluster: Cluster) -> list[Violation]:
     )[::-1]
 
 
-@pytest.mark.slow
 def test_a_page_names_each_violation_and_its_moment():
     cluster = PLANTED_BUGS["9"].reproduce()
     violation = cluster.violations[0]

@@ -33,14 +33,17 @@ def cluster() -> Cluster:
 
 
 @pytest.mark.parametrize("at_ms", [0.0, 50.0, 900.0, 2_000.0])
-def test_a_fork_made_in_portions_has_the_same_trace_to_the_byte(cluster: Cluster, at_ms: float):
+def test_a_fork_made_in_portions_has_the_same_trace_to_the_byte(
+    cluster: Cluster, at_ms: float, subtests: pytest.Subtests
+):
     for run in (cluster, Recording(InMemorySource(cluster.trace, cluster.scenario))):
-        fork, portions = ForkBuilder(Branch(1, run), at_ms), 1
-        while not fork.advance(0.0):
-            portions += 1
-        assert portions == max(1, at_ms // 100 + (at_ms % 100 > 0))
-        assert fork.cluster.trace.to_bytes() == cluster.fork(at_ms).trace.to_bytes()
-        assert fork.cluster.now_ms == at_ms
+        with subtests.test(type(run).__name__):
+            fork, portions = ForkBuilder(Branch(1, run), at_ms), 1
+            while not fork.advance(0.0):
+                portions += 1
+            assert portions == max(1, at_ms // 100 + (at_ms % 100 > 0))
+            assert fork.cluster.trace.to_bytes() == cluster.fork(at_ms).trace.to_bytes()
+            assert fork.cluster.now_ms == at_ms
 
 
 def test_the_progress_of_a_fork_has_a_text(cluster: Cluster):

@@ -214,15 +214,16 @@ def test_a_closed_lab_keeps_neither_cluster_nor_trace_alive():
     assert alone.state["servers"], "the last picture stays"
 
 
-def test_a_closed_lab_refuses_requests_with_a_sentence(cluster: Cluster):
+def test_a_closed_lab_refuses_requests_with_a_sentence(cluster: Cluster, subtests: pytest.Subtests):
     lab = Lab(cluster)
     lab.speed = 3
     lab.close()
     lab.pause()
     lab._watch(True)
     assert (lab.playing, lab.speed, lab.notice) == (False, 3, "")
-    for request in (lab.play, lab.picture, lambda: lab.cluster):
-        with pytest.raises(ControlError, match="this lab is closed"):
+    requests = {"play": lab.play, "picture": lab.picture, "cluster": lambda: lab.cluster}
+    for case, request in requests.items():
+        with subtests.test(case), pytest.raises(ControlError, match="this lab is closed"):
             request()
 
 
@@ -241,7 +242,6 @@ def test_a_lab_plays_again_in_the_browser_only_if_it_was_playing_before(cluster:
         assert not lab.playing
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("speed", [float("nan"), "fast", None, True, [1], np.timedelta64(5, "ms")])
 def test_a_speed_that_is_no_number_is_refused(cluster: Cluster, speed):
     with Lab(cluster) as lab:
@@ -326,7 +326,7 @@ def test_a_view_computes_its_state_again_only_when_its_inputs_change(
 # ---- the past
 
 
-def test_moving_the_playhead_pauses_and_changes_no_run(cluster: Cluster):
+def test_moving_the_playhead_pauses_and_changes_no_run(cluster: Cluster, subtests: pytest.Subtests):
     cluster.run_for(1_000)
     before = cluster.trace.to_bytes()
     with Lab(cluster, playing=False) as lab:
@@ -339,16 +339,19 @@ def test_moving_the_playhead_pauses_and_changes_no_run(cluster: Cluster):
             {"type": "StepForward"},
             {"type": "GoToEvent", "position": 30},
         ):
-            handle_command(player, command)
-            wait_until(lambda: ring.state["now_ms"] == player.playhead.shown_ms)
-            assert (lab.notice, lab.playing, cluster.now_ms) == ("", False, now_ms)
+            with subtests.test(command=command):
+                handle_command(player, command)
+                wait_until(lambda: ring.state["now_ms"] == player.playhead.shown_ms)
+                assert (lab.notice, lab.playing, cluster.now_ms) == ("", False, now_ms)
         assert ring.state["now_ms"] == cluster.trace[30].at_ms
         handle_command(player, {"type": "GoToEnd"})
         wait_until(lambda: ring.state["now_ms"] == now_ms)
     assert cluster.trace.to_bytes()[: len(before)] == before
 
 
-def test_an_invalid_moment_becomes_the_notice_and_the_moment_stays(cluster: Cluster):
+def test_an_invalid_moment_becomes_the_notice_and_the_moment_stays(
+    cluster: Cluster, subtests: pytest.Subtests
+):
     cluster.run_for(1_000)
     with Lab(cluster):
         player = Player.of(cluster)
@@ -358,9 +361,10 @@ def test_an_invalid_moment_becomes_the_notice_and_the_moment_stays(cluster: Clus
             {"type": "GoToEvent", "position": 10**9},
             {"type": "GoToTime"},
         ):
-            handle_command(player, command)
-            assert player.notice
-            assert player.playhead.shown_ms == 300
+            with subtests.test(command=command):
+                handle_command(player, command)
+                assert player.notice
+                assert player.playhead.shown_ms == 300
 
 
 def test_playing_from_the_past_replays_the_run_and_then_continues_it(cluster: Cluster):

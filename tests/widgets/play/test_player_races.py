@@ -259,7 +259,6 @@ def test_an_answer_is_computed_once_for_each_moment(
 # ---- unexpected errors
 
 
-@pytest.mark.slow
 def test_an_unexpected_error_is_logged_once_with_its_traceback(
     cluster: Cluster, caplog: pytest.LogCaptureFixture
 ):

@@ -126,10 +126,10 @@ def test_an_error_of_a_callback_is_reported_and_the_lab_continues(lab, caplog):
     assert "ZeroDivisionError" in caplog.text
 
 
-def test_bad_values_are_refused_and_change_nothing(lab):
+def test_bad_values_are_refused_and_change_nothing(lab, subtests: pytest.Subtests):
     lab.playing = True
     for name in ("playing", "speed", "shown_ms"):
-        with pytest.raises(ConfigError, match="soon"):
+        with subtests.test(name), pytest.raises(ConfigError, match="soon"):
             setattr(lab, name, "soon")
     with pytest.raises(TraitError, match="read-only"):
         lab.leader = "S1"

@@ -51,7 +51,7 @@ def test_actions_that_are_undone_leave_the_run_as_it_was(source: str):
     assert cluster.totals == untouched.totals
 
 
-def test_undo_in_the_past_keeps_the_later_actions(tmp_path: Path):
+def test_undo_in_the_past_keeps_the_later_actions(tmp_path: Path, subtests: pytest.Subtests):
     by_hand = Cluster(size=3)
     for action in PLAN:
         by_hand.run_to(action.at_ms)
@@ -60,8 +60,14 @@ def test_undo_in_the_past_keeps_the_later_actions(tmp_path: Path):
         by_hand.crash("S3")
     by_hand.recording.save(tmp_path / "run.parquet")
     link = Cluster.from_url(by_hand.to_url("https://example.org"))
-    for run in (Recording.load(tmp_path / "run.parquet"), by_hand.fork().recording, link, by_hand):
-        with Lab(run, playing=False) as lab:
+    runs = {
+        "file": Recording.load(tmp_path / "run.parquet"),
+        "recording of a fork": by_hand.fork().recording,
+        "link": link,
+        "cluster": by_hand,
+    }
+    for case, run in runs.items():
+        with subtests.test(case), Lab(run, playing=False) as lab:
             lab.shown_ms = 500
             lab.undo()
             branch = lab._player.playhead.main.branch
@@ -99,7 +105,9 @@ def test_a_fork_drops_the_rest_of_a_scenario():
     assert fork.scenario.actions == PLAN[:1]
 
 
-def test_a_later_action_that_needed_the_gesture_is_refused_at_its_time(tmp_path: Path):
+def test_a_later_action_that_needed_the_gesture_is_refused_at_its_time(
+    tmp_path: Path, subtests: pytest.Subtests
+):
     cluster = Cluster(size=3)
     cluster.run_to(100)
     cluster.create_server()
@@ -108,7 +116,7 @@ def test_a_later_action_that_needed_the_gesture_is_refused_at_its_time(tmp_path:
     cluster.crash("S3")
     cluster.recording.save(tmp_path / "run.parquet")
     for run in (Recording.load(tmp_path / "run.parquet"), cluster):
-        with Lab(run, playing=False) as lab:
+        with subtests.test(type(run).__name__), Lab(run, playing=False) as lab:
             lab.shown_ms = 200
             lab.undo()
             with pytest.raises(ServerNotFound):

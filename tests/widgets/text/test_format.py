@@ -27,7 +27,7 @@ def test_only_the_end_of_a_text_is_cut(text, limit):
 
 
 @pytest.mark.parametrize("command", ["SET {} {}", "APPEND {} {}", "CAS {} a {}", "GET {}"])
-def test_no_sentence_cuts_a_key(command):
+def test_no_sentence_cuts_a_key(command, subtests: pytest.Subtests):
     cluster = Cluster(size=3, seed=1)
     cluster.run_until_elected()
     cluster.client("C1").run(command.format(KEY, "v" * 500))
@@ -35,10 +35,17 @@ def test_no_sentence_cuts_a_key(command):
     request = request_state(view, view.completed[-1])
     events = [event_text(event) for event in trace]
     narrations = [narrate(trace, position).text for position in range(len(trace) + 1)]
-    for texts in (events, narrations, [request["command"]], [request["shortest_command"]]):
-        naming = [text for text in texts if KEY[:3] in text]
-        assert naming
-        assert all(KEY in text for text in naming)
+    texts_by_place = {
+        "events": events,
+        "narration": narrations,
+        "command": [request["command"]],
+        "shortest command": [request["shortest_command"]],
+    }
+    for case, texts in texts_by_place.items():
+        with subtests.test(case):
+            naming = [text for text in texts if KEY[:3] in text]
+            assert naming
+            assert all(KEY in text for text in naming)
 
 
 def test_a_violation_names_the_whole_key_of_an_entry():

@@ -145,7 +145,7 @@ def test_servers_that_agree_share_a_line():
 
 
 @pytest.mark.parametrize("down_ms", [0, 100])
-def test_a_restarted_server_begins_at_0_in_every_plot(down_ms: float):
+def test_a_restarted_server_begins_at_0_in_every_plot(down_ms: float, subtests: pytest.Subtests):
     cluster = partitioned()
     name = next(it for it in ("S2", "S3") if it != cluster.leader)
     crashed_ms = cluster.now_ms
@@ -158,9 +158,15 @@ def test_a_restarted_server_begins_at_0_in_every_plot(down_ms: float):
     assert [index for at_ms, index in line["commits"] if at_ms >= crashed_ms][-2:] == [0, 4]
     assert line["restarts"] == [(crashed_ms + down_ms, 0)]
     live = LivePlot(cluster, "commit_index")
-    for figure in (live.figure, commit_index(cluster), timeline(cluster)):
-        (rings,) = figure.select_traces({"name": "restarts"})
-        assert list(zip(rings.x, rings.y, strict=True)) == line["restarts"]
+    figures = {
+        "live": live.figure,
+        "commit_index": commit_index(cluster),
+        "timeline": timeline(cluster),
+    }
+    for case, figure in figures.items():
+        with subtests.test(case):
+            (rings,) = figure.select_traces({"name": "restarts"})
+            assert list(zip(rings.x, rings.y, strict=True)) == line["restarts"]
     assert live.static_svg(cluster.view).count("<circle") == 1
     live.close()
     assert plot.static_svg(cluster.view).count("<circle") == 1

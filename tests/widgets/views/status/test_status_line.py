@@ -9,7 +9,6 @@ from widgets.play.player import Player
 from widgets.views.status.status_line import StatusLine
 
 
-@pytest.mark.slow
 def test_it_names_its_run_while_two_are_shown() -> None:
     cluster = Cluster(size=3)
     cluster.run_for(1_000)

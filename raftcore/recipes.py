@@ -14,7 +14,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import summary
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.scripting import run_until_view
 from raftcore.staging import RECIPE_SEED, led_by_s1, lose_answer
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import SetLink

@@ -10,7 +10,8 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import DEFAULTS, Cluster, run_until_view
+from raftcore.cluster.cluster import DEFAULTS, Cluster
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus.rule_table import Rules
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId

@@ -8,7 +8,7 @@ from IPython.display import display
 from raftcore import Cluster
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.reprs import short_repr, summary
-from raftcore.cluster.cluster import public_cluster
+from raftcore.cluster.run_switching import public_cluster
 from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView

@@ -10,7 +10,8 @@ from collections.abc import Callable
 from typing import ClassVar
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus.node_io import Ready
 from raftcore.server import Server
 from raftcore.staging import ROUND_TRIP_MS, elect, settle

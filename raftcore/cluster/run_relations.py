@@ -1,6 +1,7 @@
 """References from a run to its `Cluster` objects, its parent and its forks."""
 
 from dataclasses import dataclass, field
+from threading import RLock
 from typing import Generic, TypeVar
 from weakref import ref
 
@@ -10,6 +11,9 @@ T = TypeVar("T")
 # These stand for `Cluster` and `Simulation`, whose modules import this one.
 Handle = TypeVar("Handle")
 Engine = TypeVar("Engine")
+
+HANDLES_LOCK = RLock()
+"""Guards the clusters in `RunRelations`. No other lock is taken while it is held."""
 
 
 @dataclass

@@ -10,7 +10,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
-from raftcore.cluster.cluster import Cluster, run_until_view, simulation_of
+from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.cluster.scripting import run_until_view
 from raftcore.statemachine.command_text import format_command, parse_commands
 from raftcore.trace.trace import Trace
 from raftcore.user_code.application import CommandSet

@@ -9,7 +9,7 @@ import pytest
 
 from raftcore import Cluster, Recording, checks
 from raftcore.checks import history, why_pending
-from raftcore.cluster.cluster import switch_run
+from raftcore.cluster.run_switching import switch_run
 from raftcore.vocabulary.errors import ClientNotFound
 from raftcore.vocabulary.events import MessageDropped
 

@@ -8,7 +8,7 @@ from helpers.paths import ROOT
 from raftcore import Cluster, Config, Scenario
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks.liveness.convergence import why_not_converged
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.fuzz.runner import run_seed
 from raftcore.fuzz.runs.guided_run import GuidedRun
 from raftcore.staging import MANUAL_ELECTIONS

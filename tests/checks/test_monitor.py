@@ -10,7 +10,7 @@ from raftcore import Cluster, Config, Rules
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.checks.monitor import MAX_VIOLATIONS_PER_PROPERTY, Monitor, check_trace
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER

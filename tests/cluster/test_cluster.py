@@ -4,7 +4,7 @@ import pytest
 from helpers.answers import answer_to
 
 from raftcore import PRODUCTION, Cluster, Config, Role
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set

@@ -9,8 +9,8 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, ReadMode, Role, Rules, diff
-from raftcore.cluster.cluster import run_until_view
 from raftcore.cluster.codegen import as_code
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus.extensions import stickiness
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Get

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from raftcore import Cluster, Config, Scenario
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.recording import Recording
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Event, MessageDelivered, MessageDropped, MessageSent

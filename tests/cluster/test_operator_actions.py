@@ -10,7 +10,7 @@ from helpers.answers import answer_to
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, ServerNotFound
 from raftcore.vocabulary.events import DiskChanged, Halted, MembershipChangeEnded, SnapshotInstalled

@@ -23,7 +23,8 @@ from raftcore import Cluster, Config, Rules
 from raftcore._support.copying import copy_state
 from raftcore.checks.monitor import Monitor
 from raftcore.cluster import cluster_checks, savepoints, simulation
-from raftcore.cluster.cluster import begin_fork, run_until_view
+from raftcore.cluster.cluster import begin_fork
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.runs.random_run import RandomRun

@@ -7,7 +7,7 @@ from helpers.samples import sample
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Role, Scenario
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.fuzz import FaultMix
 from raftcore.fuzz.runner import run_seed
 from raftcore.recording import Recording

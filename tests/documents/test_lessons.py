@@ -11,7 +11,7 @@ from helpers.paths import ROOT
 
 from raftcore import Cluster, Role
 from raftcore._support.lab_files import LABS, is_for_students
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed, MessageSent
 from raftcore.vocabulary.messages import RequestVoteReply

@@ -7,7 +7,7 @@ from helpers.trace_builder import no_op
 from helpers.view_builders import cluster_view, server
 
 from raftcore import Cluster, Config, Role
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.explain import why_not_committed
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import Restarted

@@ -18,7 +18,7 @@ from raftcore.checks import (
     why_no_leader,
     why_not_committed,
 )
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus.election import start_leading
 from raftcore.consensus.state import NodeState
 from raftcore.staging import NO_TIMEOUTS, by_hand, led_by_s1

@@ -12,7 +12,7 @@ from helpers.mentions import Mentions
 from helpers.recorded_runs import SEEDS, run_of
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import Reason
 from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.state import NodeState

@@ -8,7 +8,7 @@ from helpers.notebooks import cluster_of, code_cells, experiment, run_cell
 from helpers.student import Student, on_any_machine
 
 from raftcore import PRODUCTION, Cluster, Role
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import RoleChanged
 

@@ -14,7 +14,7 @@ from IPython.display import display
 
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS, TOUR
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import RaftLabError

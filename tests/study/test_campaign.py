@@ -17,7 +17,7 @@ import pandas as pd
 import pytest
 
 from raftcore import FIGURE_2, Cluster, Config, Rules, Scenario
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import election
 from raftcore.study import LocalProcesses, batches, campaign, draws, grid, result_table
 from raftcore.study.campaign import check_numbers

@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Cluster
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.study.measures import availability
 from raftcore.study.partial_connectivity import NO_MAJORITY, lose_links
 from raftcore.study.published import Line, compare

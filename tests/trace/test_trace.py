@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore import Cluster, Config
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.trace.fold import FOLDS, apply_event, empty_view
 from raftcore.trace.log_view import CHUNK, LogView

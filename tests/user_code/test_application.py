@@ -20,7 +20,7 @@ from raftcore import (
     ServerNotFound,
 )
 from raftcore.checks.monitor import check_trace
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.nodes import Etcd, PySyncObj
 from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.errors import CommandError, CommandFailedError, UnknownRulesError

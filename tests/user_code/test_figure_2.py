@@ -9,7 +9,7 @@ from helpers.figure_2_rules import start_election
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.runner import run_seed

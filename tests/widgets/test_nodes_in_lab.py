@@ -17,7 +17,7 @@ from raftcore import Cluster
 from raftcore.checks.liveness.overdue import overdue
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.fuzz import hunt
 from raftcore.nodes import Role

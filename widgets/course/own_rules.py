@@ -8,7 +8,8 @@ from IPython.display import display
 
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore._support.console import unattended
-from raftcore.cluster.cluster import begin_fork, run_until_view, simulation_of
+from raftcore.cluster.cluster import begin_fork, simulation_of
+from raftcore.cluster.scripting import run_until_view
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.first_difference import run_before_difference

@@ -12,8 +12,9 @@ from collections.abc import Callable
 
 from msgspec import Struct
 
-from raftcore.cluster.cluster import changed_run_warning, replay_to
+from raftcore.cluster.cluster import replay_to, simulation_of
 from raftcore.cluster.fork_point import has_same_past
+from raftcore.cluster.shared_run import changed_run_warning
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
 from widgets.play.branch import Branch, GestureActions
@@ -103,7 +104,7 @@ class ForkBuilder:
         is_recording = self.origin.cluster is None
         if not is_recording or has_same_past(self.cluster.trace, self.origin.run.trace, self.at_ms):
             return ""
-        return changed_run_warning("recording", self.cluster)
+        return changed_run_warning("recording", simulation_of(self.cluster))
 
     @property
     def progress(self) -> ForkProgress:

@@ -21,7 +21,8 @@ from typing import TYPE_CHECKING, cast
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import public_cluster, separate_cluster, simulation_of, switch_run
+from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.run_switching import public_cluster, separate_cluster, switch_run
 from raftcore.trace.diff import Difference
 from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run, require_run

@@ -16,9 +16,9 @@ from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import begin_fork, shared_run_of, simulation_of
+from raftcore.cluster.cluster import begin_fork, simulation_of
 from raftcore.cluster.codegen import as_code, as_test
-from raftcore.cluster.shared_run import SharedRun
+from raftcore.cluster.shared_run import SharedRun, shared_run_of
 from raftcore.cluster.simulation import RequestedAction, scenario_requests
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.handle import fixed_run
@@ -173,7 +173,7 @@ class RunAdapter:
     def shared_run(self, at_ms: float) -> SharedRun:
         """The run up to this moment, for a URL. Raises ControlError."""
         if self._source:
-            return shared_run_of(self._source, at_ms)
+            return shared_run_of(self._source, simulation_of(self._source), at_ms)
         return SharedRun.of(self.run, at_ms, (), full_checks=False)
 
     @property

@@ -4,7 +4,8 @@ A judge is a generator. It yields the status in words, receives each event with 
 after its step, and returns a sentence once the goal is reached.
 """
 
-from raftcore.cluster.cluster import Cluster, owns_clock
+from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge
 from raftcore.staging import lose_answer
 from raftcore.statemachine.store import Store

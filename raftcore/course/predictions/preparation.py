@@ -7,7 +7,8 @@ each question. The situations that questions build for themselves need no prepar
 from collections.abc import Callable
 from enum import Flag, auto
 
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.scripting import run_until_view
 from raftcore.course.predictions.answers import Answer
 from raftcore.course.predictions.bank import (
     clients,

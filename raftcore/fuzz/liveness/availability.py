@@ -26,7 +26,8 @@ from raftcore.checks.liveness.convergence import (
     works_off_backlog,
 )
 from raftcore.checks.liveness.overdue import gave_up
-from raftcore.cluster.cluster import Cluster, run_until_view, simulation_of
+from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.cluster.scripting import run_until_view
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.explain.eligible_leaders import eligible_leaders, guarantees_leader
 from raftcore.statemachine.command_text import format_command

@@ -15,7 +15,8 @@ from raftcore.checks.liveness.convergence import (
     snapshot_ms,
     still_catches_up,
 )
-from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
+from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.scripting import owns_clock, run_until_view
 from raftcore.explain.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.fuzz.liveness.availability import (
     NOT_APPLICABLE,

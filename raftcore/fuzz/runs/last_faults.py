@@ -5,7 +5,7 @@ Earlier in a run, the next election would restart the operation, and hide that i
 
 from contextlib import suppress
 
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.fuzz.liveness.liveness_after_heal import heal_all
 from raftcore.fuzz.runs.fault_injector import FaultInjector
 from raftcore.trace.view import LEADERSHIP, ClusterView

@@ -8,7 +8,8 @@ messages change when a run is shrunk.
 from collections import Counter
 from random import Random
 
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.scripting import run_until_view
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ClientId

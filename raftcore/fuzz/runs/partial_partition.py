@@ -12,7 +12,8 @@ from contextlib import suppress
 from itertools import permutations
 from random import Random
 
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.scripting import run_until_view
 from raftcore.explain.eligible_leaders import has_quorum_from
 from raftcore.fuzz.liveness.liveness_after_heal import heal_all
 from raftcore.trace.view import LEADERSHIP, ClusterView

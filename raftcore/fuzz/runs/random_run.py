@@ -13,8 +13,9 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore._support.portable_math import power
-from raftcore.cluster.cluster import AnyRules, Cluster, run_until_view
+from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
+from raftcore.cluster.scripting import run_until_view
 from raftcore.explain.eligible_leaders import guarantees_leader
 from raftcore.explain.timing import broadcast_ms
 from raftcore.fuzz.runs.fault_injector import WRITERS, FaultInjector

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from raftcore.checks.liveness.convergence import CONVERGING, check_convergence
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.fuzz.liveness.liveness_after_heal import heal_all
 from raftcore.fuzz.lost_writes import may_lose_after
 from raftcore.fuzz.runs.fault_mix import FaultMix

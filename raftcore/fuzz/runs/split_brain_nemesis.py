@@ -9,7 +9,7 @@ for a source of faults) looks at the state of the cluster first.
 from collections.abc import Callable
 from contextlib import suppress
 
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.fuzz.liveness.liveness_after_heal import reconnect_all
 from raftcore.fuzz.runs.fault_injector import FaultInjector
 from raftcore.trace.view import LEADERSHIP, ClusterView, ServerView

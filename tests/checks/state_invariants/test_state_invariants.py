@@ -27,7 +27,7 @@ from raftcore.checks.state_invariants.two_state import (
     check_step,
     summarize_server,
 )
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.vocabulary.errors import ConfigError

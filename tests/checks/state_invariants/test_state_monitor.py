@@ -10,7 +10,7 @@ from helpers.node_states import NOW_MS, THREE, follower, leader, leader_state
 
 from raftcore import PRODUCTION, Cluster, Config
 from raftcore.checks.state_invariants.state_monitor import StateMonitor
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus.log import Log
 from raftcore.consensus.state import NodeState
 from raftcore.trace.trace import Trace

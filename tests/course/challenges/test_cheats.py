@@ -6,7 +6,7 @@ from contextlib import suppress
 import pytest
 
 from raftcore import Cluster
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.course.challenges import CHALLENGES, Judgement, verify
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.errors import RaftLabError

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz import silent

@@ -11,7 +11,7 @@ from helpers.waiting import wait_until
 
 from raftcore import Cluster
 from raftcore.cluster.client_operation import ClientOperation
-from raftcore.cluster.cluster import switch_run
+from raftcore.cluster.run_switching import switch_run
 from raftcore.recording import Recording
 from raftcore.trace.handle import fixed_run
 from raftcore.vocabulary.errors import CommandError, ControlError, ServerNotFound

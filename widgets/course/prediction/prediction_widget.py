@@ -7,7 +7,7 @@ import ipywidgets
 from IPython.display import display
 
 from raftcore import Cluster
-from raftcore.cluster.cluster import separate_cluster
+from raftcore.cluster.run_switching import separate_cluster
 from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
 from raftcore.trace.handle import is_same_run

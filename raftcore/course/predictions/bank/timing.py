@@ -14,7 +14,8 @@ from statistics import median
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.scripting import run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (

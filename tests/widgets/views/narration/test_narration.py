@@ -12,7 +12,7 @@ from helpers.narration_claims import CLAIMS, claims_of, is_true
 from helpers.recorded_runs import every_run, run_of
 
 from raftcore import PRODUCTION, Cluster, Config, Rules
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import replication
 from raftcore.staging import by_hand
 from raftcore.vocabulary import events as ev

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster
 from raftcore._support.persistent_map import Map
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.trace.view import ProgressView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, Role

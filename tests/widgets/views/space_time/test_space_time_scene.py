@@ -3,7 +3,7 @@
 import pytest
 
 from raftcore import Cluster
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.scripting import run_until_view
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
 from widgets.views.space_time.scene import MAX_MESSAGES, MessageFlight, scene_of
 

@@ -1,5 +1,6 @@
 // Bundles the browser code into js/dist: one module for each view, one script for the exported
 // page. With `--check`, it writes nothing, and fails if js/dist is out of date.
+// With `--debug`, the bundles are readable. The check refuses those, so that none is released.
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -9,6 +10,8 @@ import { buildSync } from "esbuild";
 const WIDGETS = fileURLToPath(new URL("..", import.meta.url));
 const DIST = join(WIDGETS, "js", "dist");
 const PAGE = join(WIDGETS, "page", "replay_controller.js");
+const IS_CHECK = process.argv.includes("--check");
+const IS_DEBUG = process.argv.includes("--debug") && !IS_CHECK;
 
 // A view's main module is the one with a default export.
 function viewModules() {
@@ -26,7 +29,7 @@ function bundle(path, format) {
     entryPoints: [path],
     format,
     bundle: true,
-    minify: true,
+    minify: !IS_DEBUG,
     charset: "utf8",
     target: "es2022",
     write: false,
@@ -44,13 +47,15 @@ const bundles = new Map([
   bundle(PAGE, "iife"),
 ]);
 
-if (process.argv.includes("--check")) {
+if (IS_CHECK) {
   const oldBundles = committedBundles();
   const staleNames = [...new Set([...bundles.keys(), ...oldBundles.keys()])].filter(
     (name) => bundles.get(name) !== oldBundles.get(name),
   );
   if (staleNames.length) {
-    console.error(`widgets/js/dist is out of date: ${staleNames.join(", ")}. Run: npm run build`);
+    const names = staleNames.join(", ");
+    console.error(`widgets/js/dist is out of date, or was built with --debug: ${names}.`);
+    console.error("Run: npm run build");
     process.exit(1);
   }
 } else {

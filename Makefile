@@ -300,7 +300,7 @@ tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 	@$(FOR_LINT) $(HERE)/ruff check --fix-only --quiet
 	@$(FOR_FORMAT) $(HERE)/ruff format --quiet
 	@$(FOR_NOTEBOOKS) $(HERE)/nbstripout
-	@$(HERE)/python -m widgets.js.write_types
+	@$(HERE)/python -m widgets.js.generate
 	@$(HERE)/python -m tools.fingerprints
 	@$(HERE)/python -m tools.table_reference
 	@$(HERE)/python -c '$(WRITE_SCHEMA)' > docs/use/reference/scenario.schema.json

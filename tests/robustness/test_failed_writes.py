@@ -102,7 +102,7 @@ ONLY_OWN_FILES = {
     "raftcore/course/submissions/project_build.py",
     "raftcore/live/temporary_folder.py",
     "raftcore/nodes/go_program.py",
-    "widgets/js/write_types.py",
+    "widgets/js/generate.py",
     # a server's disk, which fails in tests/live
     "raftcore/live/os_disk.py",
     "raftcore/live/server_process.py",

@@ -7,7 +7,6 @@ from itertools import combinations, pairwise, product
 import pytest
 
 from raftcore.vocabulary.scenario import MAX_SERVERS
-from widgets.assets import read_assets
 from widgets.palette import LINE_COLOURS, NO_TERM, TERMS, TINT_PERCENT, term_colour
 
 MIN_DISTANCE = 40.0  # in CIELAB
@@ -71,10 +70,6 @@ def test_the_tints_of_the_first_six_terms_differ(background):
 
 def test_each_term_is_visible_in_the_dark_theme():
     assert [colour for colour in TERMS if contrast(colour, "#111111") < 3] == []
-
-
-def test_the_browser_takes_as_many_colours_in_turn():
-    assert f"const TERM_COLOURS = {len(TERMS)};" in read_assets("js/nodes.js")
 
 
 def test_twelve_terms_in_a_row_have_different_colours():

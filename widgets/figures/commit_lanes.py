@@ -17,9 +17,9 @@ from widgets.views.commit_plot.commit_lanes import (
     row_count,
     server_periods,
 )
+from widgets.views.commit_plot.constants import SWATCH_PX
 from widgets.views.commit_plot.plot_labels import (
     ROW_PX,
-    SWATCH_PX,
     PlacedBar,
     lane_name,
     place_bars,

@@ -1,9 +1,9 @@
 // Makes and updates DOM nodes. Text that the user typed reaches the page only as text or as an
 // attribute, never as markup.
 
-/** @typedef {Record<string, any>} Attributes */
+import { TERM_COLOURS } from "./constants.js";
 
-const TERM_COLOURS = 12;
+/** @typedef {Record<string, any>} Attributes */
 
 /**
  * Gives a new node its attributes and children. A name such as "onclick" adds a listener.

@@ -9,6 +9,9 @@ from IPython.core.getipython import get_ipython
 from ipywidgets import DOMWidget
 from sidecar import Sidecar
 
+PANE_TITLE = "Raft lab"
+"""Other widgets may have panes too, so the browser recognises a lab's pane by this title."""
+
 
 class DockPane:
     """Opens when a widget is shown in it, and closes after a cell has closed that widget."""
@@ -78,7 +81,7 @@ class DockPane:
             self._widget = None
 
     def _open(self) -> None:
-        self._sidecar = Sidecar(title="Raft lab", anchor="split-right")
+        self._sidecar = Sidecar(title=PANE_TITLE, anchor="split-right")
         shell = get_ipython()
         if shell is not None:
             shell.events.register("post_run_cell", self._close_if_unused)

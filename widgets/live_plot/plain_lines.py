@@ -23,8 +23,9 @@ from widgets.views import svg
 from widgets.views.commit_plot.commit_history import BandReader
 from widgets.views.commit_plot.commit_lines import RecentLines, sampled_lines
 from widgets.views.commit_plot.commit_svg import commit_svg
+from widgets.views.commit_plot.constants import QUIET_MS
 from widgets.views.commit_plot.state import CommitLinesState
-from widgets.views.commit_plot.time_axis import QUIET_MS, TimeAxis
+from widgets.views.commit_plot.time_axis import TimeAxis
 
 WIDTH = 520
 ROW_PX = 18

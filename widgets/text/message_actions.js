@@ -3,8 +3,6 @@
 import { CONTROL_TEXTS } from "./controls.js";
 
 export const DELAY_MS = 50;
-/** The delay with which "Deliver by hand" holds messages. */
-export const BY_HAND_MS = 100_000;
 
 /** The texts of each type of action, in the order of their buttons. The ring's menu has the same. */
 export const MESSAGE_ACTIONS = {

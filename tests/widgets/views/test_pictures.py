@@ -29,8 +29,9 @@ from widgets.views.log.log_picture import FAINT_PERCENT, LogPictureLayout
 from widgets.views.log.logs import extent
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
+from widgets.views.stores.constants import AGREEMENT
 from widgets.views.stores.differing_fields import ABSENT
-from widgets.views.stores.store_picture import AGREEMENT, StorePictureLayout
+from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.store_rows import remark
 from widgets.views.stores.stores import StoreKeys
 from widgets.views.svg import INK

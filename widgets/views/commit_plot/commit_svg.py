@@ -11,10 +11,10 @@ from widgets.palette import SERVER_LINE, term_line_colour, term_tint
 from widgets.text.labels import commit_title
 from widgets.view_data.series import Step
 from widgets.views.commit_plot.commit_lanes import CommitLane, periods_between, row_count
+from widgets.views.commit_plot.constants import QUIET_MS, SWATCH_PX
 from widgets.views.commit_plot.plot_labels import (
     DIGIT_PX,
     ROW_PX,
-    SWATCH_PX,
     PlacedBar,
     commit_labels,
     end_text,
@@ -29,7 +29,6 @@ from widgets.views.commit_plot.plot_labels import (
 )
 from widgets.views.commit_plot.state import CommitLinesState
 from widgets.views.commit_plot.time_axis import (
-    QUIET_MS,
     TimeAxis,
     index_range,
     round_numbers,

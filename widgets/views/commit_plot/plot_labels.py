@@ -12,25 +12,32 @@ from msgspec import Struct
 from raftcore.vocabulary.basic_types import Index, ServerId
 from widgets.view_data.shapes import Space
 from widgets.views.commit_plot.commit_lanes import LanePeriod, end_of
+from widgets.views.commit_plot.constants import (
+    AFTER_BAR,
+    ALL_SERVERS,
+    AT_LEAST,
+    BEFORE_BAR,
+    CLEARANCE_PX,
+    CUT_LEGEND,
+    FOR_DURATION,
+    KINDS,
+    LEADER_LEGEND,
+    MARKS,
+    MAX_RANGE_END,
+    MIN_BAR_PX,
+    NO_INDEX,
+    OTHER_SERVERS,
+    OTHERS_LEGEND,
+    PADDING_PX,
+    RESTART_LEGEND,
+    SWATCH_PX,
+    TENTHS_FROM_MS,
+    WHOLE_SECONDS_FROM_MS,
+)
 
 ROW_PX = 12
 DIGIT_PX = 8
 NAMES_PX = 64
-PADDING_PX = 2
-MIN_BAR_PX = 3
-SWATCH_PX = 8
-CLEARANCE_PX = 12
-"""A label beside a bar stays this far from other bars, and from the lane's commit index."""
-
-MARKS = {"leads": "L", "down": "✕"}
-"""For bars that have no room for a word. The ring has the same marks."""
-
-KINDS = {"link": "link fault", "fault": "fault", "cut": "partition", "down": "down"}
-"""The key's words for bars of one kind whose labels differ."""
-
-BEFORE_BAR = {"leads": "elected", "down": "goes down"}
-AFTER_BAR = {"leads": "led", "down": "was down", "paused": "was paused", "cut off": "was cut off"}
-"""A label beside its bar stands at a time at which the state does not hold."""
 
 text_px = Space(width_px=0, text_px=11, lines=1).measure
 
@@ -94,7 +101,7 @@ def commit_labels(
     unnamed_rows = [row for row in placed_rows if not row.names]
     has_room_for_name = len(unnamed_rows) == 1 and unnamed_rows[0].number.isdigit()
     if has_room_for_name and len(placed_rows) > 1:
-        unnamed_rows[0].names = "others"
+        unnamed_rows[0].names = OTHER_SERVERS
     return placed_rows
 
 
@@ -112,7 +119,7 @@ def _fitting_rows(labels: list[list[LabelRow]], max_rows: float) -> list[LabelRo
 def _label_rows(index: Index, commits: Mapping[ServerId, Index], count: int) -> list[LabelRow]:
     names = [name for name in commits if commits[name] == index]
     if len(names) == count > 1:
-        return [LabelRow(str(index), "all")]
+        return [LabelRow(str(index), ALL_SERVERS)]
     per_row = 2 if any(len(name) > len("S9") for name in names) else 3
     return [
         LabelRow("" if start else str(index), " ".join(names[start : start + per_row]))
@@ -132,11 +139,11 @@ def range_text(indexes: Collection[Index]) -> str:
     ('4', '4–7', '≥998')
     """
     if not indexes:
-        return "down"
+        return NO_INDEX
     low, high = min(indexes), max(indexes)
     if low == high:
         return str(low)
-    return f"{low}–{high}" if high < 1_000 else f"≥{low}"
+    return f"{low}–{high}" if high <= MAX_RANGE_END else AT_LEAST.format(index=low)
 
 
 def lane_name(servers: list[ServerId]) -> str:
@@ -163,7 +170,7 @@ def place_bars(
 
 def _timed_labels(bar: LanePeriod, now_ms: float) -> list[str]:
     duration = duration_text(min(end_of(bar), now_ms) - bar["begin_ms"])
-    endings = f" for {duration}", f" {duration}", ""
+    endings = f" {FOR_DURATION.format(duration=duration)}", f" {duration}", ""
     return [label + ending for label in bar["labels"] for ending in endings]
 
 
@@ -239,17 +246,17 @@ def duration_text(duration_ms: float) -> str:
     >>> duration_text(42), duration_text(2_140), duration_text(58_200)
     ('42 ms', '2.1 s', '58 s')
     """
-    if duration_ms < 100:
+    if duration_ms < TENTHS_FROM_MS:
         return f"{duration_ms:.0f} ms"
-    decimals = 1 if duration_ms < 10_000 else 0
+    decimals = 1 if duration_ms < WHOLE_SECONDS_FROM_MS else 0
     return _seconds_text(duration_ms, decimals)
 
 
 def legends(skipped_ms: float, *, has_restarts: bool) -> list[str]:
     """What the colours, // and the rings mean, in wordings from longest to shortest."""
-    notes = [f"// {duration_text(skipped_ms)} skipped"] if skipped_ms else []
+    notes = [CUT_LEGEND.format(duration=duration_text(skipped_ms))] if skipped_ms else []
     if has_restarts:
-        notes.append("○ restart")
-    colours = ["colour: leader"] if notes else ["colour: leader", "grey: others"]
+        notes.append(RESTART_LEGEND)
+    colours = [LEADER_LEGEND] if notes else [LEADER_LEGEND, OTHERS_LEGEND]
     wordings = colours + notes, notes or colours[:1], notes[:1]
     return [" · ".join(parts) for parts in wordings]

@@ -12,19 +12,15 @@ from operator import itemgetter
 from widgets.thinning import intervals
 from widgets.view_data.series import Step, TimelineSeries
 from widgets.views.commit_plot.commit_lanes import end_of, server_periods
+from widgets.views.commit_plot.constants import (
+    CATCH_UP_MS,
+    FEWEST_INDEXES,
+    QUIET_MS,
+    SHORTEST_CUT_MS,
+)
 
 SPAN_MS = 12_000.0
 """The longest axis. On a longer one, an election would be only a pixel or two wide."""
-
-QUIET_MS = 2_500.0
-"""Longer quiet periods are shortened to this, which leaves room for a fault's label."""
-
-SHORTEST_CUT_MS = 1.0
-
-CATCH_UP_MS = 1_000.0
-"""For this long after a restart, a server's line does not stretch the axis of indexes."""
-
-FEWEST_INDEXES = 3
 
 
 def quiet_periods(

@@ -20,10 +20,16 @@ from raftcore.vocabulary.wording import counted
 from widgets.text.commands import server_ranges
 from widgets.text.quorums import quorums, shown_configuration, tally
 from widgets.view_data.log_search import first_conflict, holds
+from widgets.views.log.constants import (
+    EMPTY_LOG,
+    LOG_END,
+    NOT_KNOWN_COMMITTED,
+    RETRY,
+    RETRY_OF,
+    RETRY_WITH_NOTE,
+    SKIPPED_NOTE,
+)
 from widgets.views.log.logs import is_bookkeeping, loss_text, marked_fate, most_up_to_date
-
-SKIPPED_NOTE = "skipped as a repeat"
-RETRY = "retry"
 
 
 class LogLine(Struct, frozen=True):
@@ -91,7 +97,7 @@ def _replication_wordings(
     """How many voters have an uncommitted entry, and why a majority is not enough."""
     # Without the history of entries, we can't rule out that a server committed this entry and
     # forgot that in a restart.
-    status = "not committed" if view.entry_history else "not known to be committed"
+    status = "not committed" if view.entry_history else NOT_KNOWN_COMMITTED
     if any(server.log.base_index >= index for server in view.servers.values()):
         return [status]  # a snapshot may hold the same entry, so its copies can't be counted
     term = holders[0].log[index].term
@@ -151,10 +157,9 @@ def _with_retry(line: LogLine, original: LogLine) -> LogLine:
     if line.fate is Fate.SKIPPED:
         wordings = [line.note]
     elif line.note:
-        wordings = [f"{RETRY} · {note}" for note in (line.note, *line.short_notes)]
+        wordings = [RETRY_WITH_NOTE.format(note=note) for note in (line.note, *line.short_notes)]
     else:
-        source = f"#{original.index} from term {original.entry.term or '?'}"
-        wordings = [f"{RETRY} of {source}", RETRY]
+        wordings = [RETRY_OF.format(index=original.index, term=original.entry.term or "?"), RETRY]
     return replace(line, note=wordings[0], short_notes=tuple(wordings[1:]), is_retry=True)
 
 
@@ -190,7 +195,9 @@ def kept_until(server: ServerView) -> Index:
 def end_text(view: ClusterView, server: ServerView) -> str:
     """The text for a row whose log ends far before the last index shown."""
     term, last_index = server.log.end
-    end = f"ends at {last_index}, term {term or 'unknown'}" if last_index else "empty"
+    end = EMPTY_LOG
+    if last_index:
+        end = f"{LOG_END.format(index=last_index)}, term {term or 'unknown'}"
     if view.commit_record.lost:  # the most up-to-date log may not be the one to catch up with
         return end
     lag = _lag_text(server, most_up_to_date(view))

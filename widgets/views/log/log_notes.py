@@ -13,7 +13,8 @@ from itertools import pairwise
 from raftcore.explain.fates import Fate
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index
-from widgets.views.log.log_lines import SKIPPED_NOTE, LogLine, log_lines
+from widgets.views.log.constants import SKIPPED_NOTE
+from widgets.views.log.log_lines import LogLine, log_lines
 from widgets.views.log.state import NoteState
 
 

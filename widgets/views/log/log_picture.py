@@ -31,6 +31,28 @@ from widgets.view_data.shapes import (
     Space,
     Text,
 )
+from widgets.views.log.constants import (
+    APPLIED_BAR,
+    COLUMNS_AHEAD,
+    COMMIT_BAR,
+    CONTINUATION,
+    DASH_LEGEND,
+    DOWN,
+    EMPTY_LOG,
+    HALTED,
+    HOLLOW_LEGEND,
+    LAGGING_COLUMNS,
+    LOG_END,
+    LOSS_FROM,
+    SAVED_DASH_LEGEND,
+    SAVED_TITLE,
+    SHORT_VALUE,
+    SKIPPED_NOTE,
+    SNAPSHOT,
+    SNAPSHOT_END,
+    STRUCK_FATES,
+    TITLE,
+)
 from widgets.views.log.log_lines import (
     LogLine,
     end_text,
@@ -55,7 +77,6 @@ from widgets.views.log.picture_list import (
     GAP_PX,
     PADDING_PX,
     RED_FATES,
-    STRUCK_FATES,
     PictureList,
     command_colour,
 )
@@ -66,29 +87,22 @@ CORNER_SCALE = 0.85
 """The size of the term in a cell's corner, relative to other text."""
 FAINT_PERCENT = 12
 """The opacity of a cell that has an outline."""
-SHORT_VALUE = 2
-"""A value of up to this many characters takes about as much room beside its key as a term."""
 LONGEST_HOVER = 100
-COLUMNS_AHEAD = 5
-"""How many columns follow the end of the most up-to-date log, if another log is longer."""
-LAGGING_COLUMNS = 8
-"""A log that ends this many columns early says so. With fewer, the note would flicker."""
 
-SNAPSHOT = "snapshot"
 DASH_LEGENDS = {
-    LogSource.REPORTED: "dashed: not known to be committed",
-    LogSource.SAVED: "dashed: saved, but not applied",
+    LogSource.REPORTED: DASH_LEGEND,
+    LogSource.SAVED: SAVED_DASH_LEGEND,
 }
 OUTLINE_LEGENDS = {
     "will be overwritten": "red: will be overwritten",
     "lost": "red: lost",
     "safe": "thick border: safe",
-    "skipped": "thin border: skipped as a repeat",
+    "skipped": f"thin border: {SKIPPED_NOTE}",
 }
 """The legend for each outline other than the dashes of an uncommitted entry."""
 TITLES = {
-    LogSource.REPORTED: "Logs",
-    LogSource.SAVED: "Saved logs",
+    LogSource.REPORTED: TITLE,
+    LogSource.SAVED: SAVED_TITLE,
     LogSource.APPLIED: "Applied entries",
 }
 
@@ -115,13 +129,13 @@ class LogPictureLayout:
         self._newest_index = newest_index(view)
         self._is_figure = is_figure(view)
         self._source = log_source(view)
-        self._bar_name = "commit index" if self._source is LogSource.REPORTED else "last applied"
+        self._bar_name = COMMIT_BAR if self._source is LogSource.REPORTED else APPLIED_BAR
         servers = view.servers.values()
         self._latest_term = max(max(server.current_term, server.log.end[0]) for server in servers)
         self._status_left = (
             MARGIN_PX + max(space.measure("", server.id) for server in servers) + PADDING_PX
         )
-        self._left = self._status_left + space.measure("halted") + PADDING_PX
+        self._left = self._status_left + space.measure(HALTED) + PADDING_PX
         self._right = space.width_px - MARGIN_PX
         self._shrunk_indexes: set[Index] = set()
         """The columns that show only terms, to leave room for the commands of the others."""
@@ -150,7 +164,7 @@ class LogPictureLayout:
         # If logs continue beyond the last column, make room for a label such as "to 120 ▸".
         if self.indexes.stop < self._held_indexes.stop:
             right -= PADDING_PX + self._space.measure(
-                _continuation_text(self._held_indexes.stop - 1)
+                CONTINUATION.format(index=self._held_indexes.stop - 1)
             )
             self.indexes = self._fitting_indexes(candidates, cell_px, right)
         self._lines = with_retries(log_lines(self._view, self.indexes))
@@ -313,7 +327,7 @@ class LogPictureLayout:
             parts.append(DASH_LEGENDS[self._source])
         parts += [legend for outline, legend in OUTLINE_LEGENDS.items() if outline in outlines]
         if any(lacks_majority(self._view, leader) for leader in self._view.leaders):
-            parts.append("hollow L: a leader that can't commit")
+            parts.append(HOLLOW_LEGEND)
         return " · ".join(parts)
 
     # ---- rows
@@ -323,7 +337,7 @@ class LogPictureLayout:
         index = first_loss(self._view, server)
         if index is None or index >= self.indexes.start:
             return ""
-        return f"{loss_note(self._view, server)} from {index}"
+        return LOSS_FROM.format(note=loss_note(self._view, server), index=index)
 
     def row_notes(self, server: ServerView) -> list[str]:
         """The wordings of the note after a log's last entry."""
@@ -333,13 +347,13 @@ class LogPictureLayout:
         last = server.log.last_index
         if self.has_commands or self.indexes.stop - 1 - last < LAGGING_COLUMNS:
             return []
-        return [end_text(self._view, server), f"ends at {last}" if last else "empty"]
+        return [end_text(self._view, server), LOG_END.format(index=last) if last else EMPTY_LOG]
 
     def _name_shapes(self, server: ServerView, y: float) -> Iterator[Shape]:
         size = self._space.text_px
         yield Text(MARGIN_PX, y, size, strong=server.id)
         if not server.alive:
-            status = "halted" if server.halted else "down"
+            status = HALTED if server.halted else DOWN
             yield Text(self._status_left, y, size, status, colour="soft")
         elif server.role is Role.LEADER:
             has_majority = not lacks_majority(self._view, server)
@@ -379,7 +393,7 @@ class LogPictureLayout:
         size = self._space.text_px
         x = self._edge_after(last) + PADDING_PX
         if self.indexes and last >= self.indexes.stop:
-            yield Text(x, y, size, _continuation_text(last), colour="soft")
+            yield Text(x, y, size, CONTINUATION.format(index=last), colour="soft")
         elif note := self._first_fitting_label([*self.row_notes(server), ""], self._right - x):
             yield Text(x, y, size, note, colour="bad" if loss_note(self._view, server) else "soft")
 
@@ -387,7 +401,8 @@ class LogPictureLayout:
         index = server.log.base_index
         hover = f"{server.id}'s snapshot replaces the entries up to index {index:,}"
         yield Box(self._left + 1, top + 1, width - 2, self._row_px - 2, "line", hover=hover)
-        labels = [f"{SNAPSHOT} to {index:,}", f"to {index:,}", str(index), "…"]
+        end = SNAPSHOT_END.format(index=f"{index:,}")
+        labels = [f"{SNAPSHOT} {end}", end, str(index), "…"]
         label = self._first_fitting_label(labels, width - 2 * PADDING_PX)
         y = top + self._row_px / 2
         yield Text(self._left + width / 2, y, self._space.text_px, label, anchor="middle")
@@ -395,7 +410,7 @@ class LogPictureLayout:
     def _end_label(self, server: ServerView, top: float) -> Text:
         """The text for a row whose log has no entries in the columns shown."""
         last = server.log.last_index
-        labels = [f"◂ ends at {last}" if last else "empty"]
+        labels = [f"◂ {LOG_END.format(index=last)}" if last else EMPTY_LOG]
         if last < self._held_indexes.stop - 1:
             labels.insert(0, f"◂ {end_text(self._view, server)}")
         left = self._edges[0]
@@ -464,10 +479,6 @@ def _term_text(entry: Entry) -> str:
 def _is_below_term(key_text: str, value_text: str) -> bool:
     """Whether key and value share the lower line. "1 x=" above "1" would read as "1x=1"."""
     return key_text.endswith("=") and 0 < len(value_text) <= SHORT_VALUE
-
-
-def _continuation_text(last: Index) -> str:
-    return f"to {last} ▸"
 
 
 def _indexes_text(indexes: range) -> str:

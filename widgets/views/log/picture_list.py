@@ -15,6 +15,14 @@ from raftcore.vocabulary.basic_types import Index
 from widgets.palette import term_tint
 from widgets.text.commands import line_text
 from widgets.view_data.shapes import MARGIN_PX, Box, Shape, Space, Text
+from widgets.views.log.constants import (
+    LONGEST_BOLD_VALUE,
+    ONE_NO_OP,
+    ONE_UNLISTED,
+    SEVERAL_NO_OPS,
+    SEVERAL_UNLISTED,
+    STRUCK_FATES,
+)
 from widgets.views.log.log_lines import LogLine, request_id
 from widgets.views.log.logs import is_bookkeeping
 
@@ -24,9 +32,7 @@ GAP_PX = 6
 """The space between two texts, and above the list."""
 NOTES_EM = 50
 """Where the notes end in a wide picture, so that they stay near their commands."""
-LONGEST_BOLD_VALUE = 30
 RED_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.LOST)
-STRUCK_FATES = (*RED_FATES, Fate.SKIPPED)
 
 
 class PictureList:
@@ -126,9 +132,12 @@ class PictureList:
                 yield line, ""
 
     def _gap_text(self, gap: range) -> str:
-        if all(map(self._is_no_op, gap)):
-            return f"#{gap[0]} is a no-op" if len(gap) == 1 else f"{gap[0]}–{gap[-1]} are no-ops"
-        return f"#{gap[0]} not listed" if len(gap) == 1 else f"{gap[0]}–{gap[-1]} not listed"
+        has_only_no_ops = all(map(self._is_no_op, gap))
+        if len(gap) == 1:
+            template = ONE_NO_OP if has_only_no_ops else ONE_UNLISTED
+            return template.format(index=gap[0])
+        template = SEVERAL_NO_OPS if has_only_no_ops else SEVERAL_UNLISTED
+        return template.format(first=gap[0], last=gap[-1])
 
     def _is_no_op(self, index: Index) -> bool:
         return {line.entry.command for line in self._lines_by_index.get(index, ())} == {None}

@@ -2,23 +2,48 @@
 //
 // A list holds wordings from longest to shortest, and the view shows the first one that fits.
 
+import {
+  APPLIED_BAR,
+  COMMIT_BAR,
+  CONTINUATION,
+  DASH_LEGEND,
+  EMPTY_LOG,
+  HOLLOW_LEGEND,
+  LOG_END,
+  LOSS_FROM,
+  NOT_KNOWN_COMMITTED,
+  ONE_NO_OP,
+  ONE_UNLISTED,
+  RETRY,
+  RETRY_OF,
+  RETRY_WITH_NOTE,
+  SAVED_DASH_LEGEND,
+  SAVED_TITLE,
+  SEVERAL_NO_OPS,
+  SEVERAL_UNLISTED,
+  SKIPPED_NOTE,
+  SNAPSHOT,
+  SNAPSHOT_END,
+  TITLE,
+} from "./constants.js";
+
 /** @import { PlacedEntry, Retry } from "./retries.js" */
 
 const LOG_SHAPES = [
   "Each row is a server, and each column an index.",
   "The colour and the number of a cell: the term of its entry.",
-  "L: a leader. A hollow L: a leader that can't commit.",
+  `L: a leader. A ${HOLLOW_LEGEND}.`,
   "Square corners: a configuration. Hatched: a snapshot.",
   "Retry, or ↻: the same request has reached a leader again.",
 ].join("\n");
 
 export const LOG = {
-  title: "Logs",
+  title: TITLE,
   legends: [
-    "colour and number: term · ▌commit index · dashed: not known to be committed",
-    "number: term · ▌commit index · dashed: beyond it",
-    "number: term · ▌commit index",
-    "▌commit index",
+    `colour and number: term · ▌${COMMIT_BAR} · ${DASH_LEGEND}`,
+    `number: term · ▌${COMMIT_BAR} · dashed: beyond it`,
+    `number: term · ▌${COMMIT_BAR}`,
+    `▌${COMMIT_BAR}`,
   ],
   explanation: [
     LOG_SHAPES,
@@ -32,33 +57,39 @@ export const LOG = {
   term: (/** @type {number} */ term) => `term ${term || "?"}`,
   compacted: "covered by snapshots",
   /** @param {number} last */
-  endsAt: (last) => (last ? `ends at ${last}` : "empty"),
+  endsAt: (last) => (last ? LOG_END({ index: last }) : EMPTY_LOG),
   /** @param {number} last */
-  continuation: (last) => `to ${last} ▸`,
+  continuation: (last) => CONTINUATION({ index: last }),
   /** @param {LogRowState} server */
-  lossFrom: ({ loss_note, first_loss }) => `${loss_note} from ${first_loss}`,
+  lossFrom: ({ loss_note, first_loss }) => LOSS_FROM({ note: loss_note, index: first_loss }),
   /** @param {LogRowState} server */
   firstLoss: ({ first_loss }) => [`◂ from ${first_loss}`, `◂ ${first_loss}`],
   /** @param {number} first @param {number} last */
   unlistedNoOps: (first, last) =>
-    first === last ? `#${first} is a no-op` : `${first}–${last} are no-ops`,
+    first === last ? ONE_NO_OP({ index: first }) : SEVERAL_NO_OPS({ first, last }),
   /** @param {number} first @param {number} last */
   unlisted: (first, last) =>
-    first === last ? `#${first} not listed` : `${first}–${last} not listed`,
-  retry: "retry",
+    first === last ? ONE_UNLISTED({ index: first }) : SEVERAL_UNLISTED({ first, last }),
+  retry: RETRY,
   retrySign: "↻",
   /** @param {PlacedEntry} original */
-  retryOf: ({ index, entry }) => `retry of #${index} from term ${entry.term || "?"}`,
+  retryOf: ({ index, entry }) => RETRY_OF({ index, term: entry.term || "?" }),
   /** @param {string} note */
-  retryWith: (note) => `retry · ${note}`,
+  retryWith: (note) => RETRY_WITH_NOTE({ note }),
   /** @param {Retry} retry @returns {string} */
   retrySentence: ({ index, entry, original }) =>
     `Entry ${index} of ${LOG.term(entry.term)} is a ${LOG.retryOf(original)}.`,
   lacksMajority: "This leader can't commit: it does not reach a majority.",
   /** @param {number} index */
-  snapshot: (index) => [`snapshot to ${index}`, "snapshot", `to ${index}`],
+  snapshot(index) {
+    const end = SNAPSHOT_END({ index });
+    return [`${SNAPSHOT} ${end}`, SNAPSHOT, end];
+  },
   /** Below the heading "snapshot", the index matters more. @param {number} index */
-  snapshotEnd: (index) => [`snapshot to ${index}`, `to ${index}`, `${index}`],
+  snapshotEnd(index) {
+    const end = SNAPSHOT_END({ index });
+    return [`${SNAPSHOT} ${end}`, end, `${index}`];
+  },
   /** @param {number} index @param {string} text @param {string[]} holders */
   line: (index, text, holders) => `${index}: ${text} (on ${holders.join(" ")})`,
   empty: "The logs are still empty.",
@@ -74,18 +105,18 @@ export const LOG = {
 /** The texts for logs if the servers do not report them. */
 export const APPLIED = {
   title: "Applied",
-  legends: ["▌last applied · this Raft does not show its log", "▌last applied"],
+  legends: [`▌${APPLIED_BAR} · this Raft does not show its log`, `▌${APPLIED_BAR}`],
   explanation: `${LOG_SHAPES}\nThe bar: the last entry applied. This Raft does not show its log.`,
   empty: "No server has applied an entry.",
 };
 
 /** The texts for logs if the servers do not report them, but the lab can read the saved ones. */
 export const SAVED_LOG = {
-  title: "Saved logs",
+  title: SAVED_TITLE,
   legends: [
-    "colour and number: term · ▌last applied · dashed: saved, but not applied",
-    "▌last applied · dashed: saved, but not applied",
-    "▌last applied",
+    `colour and number: term · ▌${APPLIED_BAR} · ${SAVED_DASH_LEGEND}`,
+    `▌${APPLIED_BAR} · ${SAVED_DASH_LEGEND}`,
+    `▌${APPLIED_BAR}`,
   ],
   explanation: `${LOG_SHAPES}\nThe bar: the last entry applied. Dashed: saved, but not applied.`,
   empty: "The saved logs are still empty.",
@@ -93,8 +124,8 @@ export const SAVED_LOG = {
 
 export const ENTRY = {
   committed: "committed",
-  uncommitted: "not known to be committed",
-  unsynced: "not known to be committed, not synced",
+  uncommitted: NOT_KNOWN_COMMITTED,
+  unsynced: `${NOT_KNOWN_COMMITTED}, not synced`,
   mayBeLost: "not synced: it may be lost in a power failure",
   ifKept: " otherwise",
   /**
@@ -106,6 +137,6 @@ export const ENTRY = {
     open: "and still open",
     "will be overwritten": "and will be overwritten",
     lost: "but lost to the cluster",
-    skipped: "and skipped as a repeat",
+    skipped: `and ${SKIPPED_NOTE}`,
   },
 };

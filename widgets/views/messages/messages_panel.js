@@ -5,10 +5,11 @@
 // the user releases it, and its `deliver_ms` is null. Delivery "by hand" holds new messages in
 // another way, by giving every link a very long delay.
 
+import { BY_HAND_MS } from "../../js/constants.js";
 import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { BY_HAND_MS, DELAY_MS, MESSAGE_ACTIONS, MESSAGES } from "../../text/message_actions.js";
+import { DELAY_MS, MESSAGE_ACTIONS, MESSAGES } from "../../text/message_actions.js";
 import { directions } from "../links/network_shapes.js";
 
 /** @import { Send } from "../../js/runtime.js" */

@@ -1,12 +1,12 @@
 // Tells the kernel that a browser shows the lab, up to which frame, and how long it takes to draw
 // one. A slow browser gets fewer frames.
 
+import { FRAMES_PER_CONFIRMATION } from "../../js/constants.js";
 import { isOpenInPage } from "../../js/runtime.js";
 
 /** @import { Model } from "../../js/runtime.js" */
 
 const INTERVAL_MS = 2000;
-const INTERVAL_FRAMES = 3;
 const TIMED_FRAMES = 5;
 
 /**
@@ -32,7 +32,8 @@ export function confirmFrames(model, root) {
   return (/** @type {number} */ frame) => {
     if (!document.hidden) timeFrame();
     const now = performance.now();
-    const isDue = now - confirmedAt >= INTERVAL_MS || frame - confirmedFrame >= INTERVAL_FRAMES;
+    const isDue =
+      now - confirmedAt >= INTERVAL_MS || frame - confirmedFrame >= FRAMES_PER_CONFIRMATION;
     if (!isDue || !isOpenInPage(root)) return;
     confirmedAt = now;
     confirmedFrame = frame;

@@ -43,7 +43,7 @@ MAX_UNCONFIRMED = 8
 """New frames wait if more than this many are unconfirmed, so that a slow browser can catch up."""
 
 FRAMES_PER_CONFIRMATION = 3
-"""The browser confirms at least every third frame (confirm_frames.js)."""
+"""The browser confirms at least once in this many frames (confirm_frames.js)."""
 
 MAX_BACKLOG_S = 0.2
 """Frames also wait if the unconfirmed ones take this long to draw, since they delay a click."""

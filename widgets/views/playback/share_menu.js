@@ -1,5 +1,6 @@
 // The Share menu, which copies the run as a link, as code or as a test.
 
+import { LONGEST_CAPTION } from "../../js/constants.js";
 import { button, html, setAttributes } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
 import { SHARE } from "./texts.js";
@@ -29,7 +30,7 @@ export class ShareMenu {
     });
     this.status = html("span", { class: "rl-soft", role: "status" });
     const caption = html("input", {
-      maxlength: "500", // This matches LONGEST_CAPTION in shared_run.py.
+      maxlength: String(LONGEST_CAPTION),
       placeholder: SHARE.caption,
       "aria-label": SHARE.caption,
     });

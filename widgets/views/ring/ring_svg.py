@@ -18,6 +18,7 @@ from raftcore.vocabulary.regions import region_of
 from widgets.palette import term_colour, term_tint
 from widgets.text.cluster_status import chances, lacks_majority
 from widgets.text.quorums import current_quorums, shown_configuration
+from widgets.views.ring.constants import CAN_WIN, CANNOT_WIN, MEMBER_NOTES, PAUSED_NOTE
 from widgets.views.ring.servers import groups_of, place, seeks_pre_votes, sides
 from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, stroke, text
 
@@ -29,7 +30,6 @@ OUTER_RADIUS = 172
 HELD_RADIUS = 10
 GAP = 0.8
 """The extra gap between two sides of a partition, as a share of the gap between two servers."""
-MEMBER_NOTES = {"voter": (), "learner": ("learner",), "outsider": ("not a member",)}
 
 
 def ring_svg(view: ClusterView) -> str:
@@ -216,13 +216,14 @@ def disc(
     x, y = seat
     colour = term_colour(server.current_term)
     is_voter = place(server.id, configuration) == "voter"
-    notes = ["paused"] if server.alive and server.paused else []
-    notes += MEMBER_NOTES[place(server.id, configuration)]
+    notes = [PAUSED_NOTE] if server.alive and server.paused else []
+    if not is_voter:
+        notes.append(MEMBER_NOTES[place(server.id, configuration)])
     notes += groups_of(server.id, configuration)
     if is_mixed and server.node:
         notes.append(server.node)
     if can_win is not None:
-        notes.append("can win" if can_win else "can't win")
+        notes.append(CAN_WIN if can_win else CANNOT_WIN)
     note = text(x, y + 46, ", ".join(notes), size=11, fill=SOFT)
     if server.role is None:  # The server is down.
         body = circle(x, y, 31, fill="#f1f3f5", stroke="#a9b2bb")

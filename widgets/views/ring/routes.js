@@ -3,7 +3,7 @@
 //
 // A flight is a message on its way. A share is a fraction of a path or of a delay, from 0 to 1.
 
-import { BY_HAND_MS } from "../../text/message_actions.js";
+import { BY_HAND_MS } from "../../js/constants.js";
 import {
   ASIDE,
   boxAround,

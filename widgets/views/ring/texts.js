@@ -1,6 +1,7 @@
 // The texts of the ring view: its legend, and the descriptions of servers, links and messages.
 
 import { clockText } from "../../js/nodes.js";
+import { CAN_WIN, CANNOT_WIN, MEMBER_NOTES, PAUSED_NOTE } from "./constants.js";
 
 export const LEGEND = {
   open: "Legend",
@@ -57,8 +58,6 @@ export const SHAPES = {
   transfer: "transfer of leadership",
 };
 
-/** The note for each kind of membership. A voter needs none. */
-export const PLACES = { voter: "", learner: "learner", outsider: "not a member" };
 const AFTER_FIRST_HYPHEN = /(?<=^[^-]+-)/;
 const PROGRESS_NOTES = {
   probe: " (probing)",
@@ -75,7 +74,7 @@ const PROGRESS_NOTES = {
 function serverNotes(server) {
   const clock = server.clock_rate === 1 ? "" : `clock ${server.clock_rate}×`;
   return [
-    PLACES[server.place],
+    MEMBER_NOTES[server.place],
     clock,
     ...server.disk.faults.map((fault) => `disk ${fault}`),
     server.node,
@@ -159,7 +158,7 @@ function inTwoLines(line) {
 /** Whether a server can win the next election (§5.4.1). @param {boolean} [canWin] */
 export function chanceText(canWin) {
   if (canWin === undefined) return "";
-  return canWin ? "can win" : "can't win";
+  return canWin ? CAN_WIN : CANNOT_WIN;
 }
 
 /** @param {ServerState} server */
@@ -188,7 +187,7 @@ function conditions(server) {
     `term ${server.term}`,
     ...(server.lacks_majority ? ["without a majority"] : []),
     ...votes(server),
-    ...(server.paused ? ["paused"] : []),
+    ...(server.paused ? [PAUSED_NOTE] : []),
   ];
 }
 

@@ -28,16 +28,20 @@ from widgets.view_data.shapes import (
     Space,
     Text,
 )
+from widgets.views.stores.constants import (
+    AGREEMENT,
+    KEY_HEADING,
+    MAX_LISTED_SERVERS,
+    NEWEST_HEADING,
+    NO_KEYS,
+    SAME,
+    SOME_HIDDEN_DIFFER,
+    STALE,
+    TITLE,
+)
 from widgets.views.stores.store_columns import store_columns
 from widgets.views.stores.store_rows import KeyRow, StoreValue, heading, key_row, remark
 from widgets.views.stores.stores import StoreKeys
-
-NEWEST = "newest"
-"""Stands for a server in the column of the newest values, which names none."""
-SAME = "same"
-AGREEMENT = "These keys agree:"
-MAX_LISTED_SERVERS = 5
-"""In a larger cluster, three or more servers in a row are written as a range."""
 
 KEYS_SHARE = 0.55
 """The keys' column takes at most this share of a table's width."""
@@ -155,7 +159,10 @@ class StorePictureLayout:
 
     def _fitting_columns(self) -> list[list[ServerId]]:
         """The servers of each column. The last groups share one if there are too many."""
-        groups = [group or [NEWEST] for group in store_columns(self._stores, is_busy=self._is_busy)]
+        groups = [
+            group or [NEWEST_HEADING]
+            for group in store_columns(self._stores, is_busy=self._is_busy)
+        ]
         values_px = self._table_px - self._keys_px
         count = max(int(values_px // (MIN_COLUMN_EM * self._space.text_px)), 2)
         if len(groups) <= count:
@@ -168,7 +175,7 @@ class StorePictureLayout:
     def _names(self, group: list[ServerId]) -> str:
         """Such as "S1 S2 S5"."""
         servers = self._stores.standings
-        words = [NEWEST] if NEWEST in group else []
+        words = [NEWEST_HEADING] if NEWEST_HEADING in group else []
         is_numbered = all(name == f"S{number}" for number, name in enumerate(servers, 1))
         for is_in_group, neighbours in groupby(servers, key=lambda name: name in group):
             names = list(neighbours) if is_in_group else []
@@ -181,7 +188,7 @@ class StorePictureLayout:
     def _label(self, group: list[ServerId]) -> str:
         """Such as "S4 S5 stale"."""
         is_stale = set(group) <= set(self._stores.servers_in("stale"))
-        return f"{self._names(group)} stale" if is_stale else self._names(group)
+        return f"{self._names(group)} {STALE}" if is_stale else self._names(group)
 
     # ---- which keys
 
@@ -281,7 +288,7 @@ class StorePictureLayout:
         numbers = dict(zip(self._stores.standings, row["cells"], strict=True))
         holders: dict[int, list[ServerId]] = {}
         for name in chain(*groups):
-            number = numbers.get(name) or 0  # NEWEST has the first value
+            number = numbers.get(name) or 0  # NEWEST_HEADING has the first value
             holders.setdefault(number, []).append(name)
         return holders
 
@@ -382,7 +389,7 @@ class StorePictureLayout:
             left = MARGIN_PX + table_number * (self._table_px + TABLE_GAP_PX)
             top = 0.0
             if not self.is_stacked:
-                headings = [*self._texts(["key"], left, 0, "soft"), *self._headings(left)]
+                headings = [*self._texts([KEY_HEADING], left, 0, "soft"), *self._headings(left)]
                 shapes += headings
                 top = max(text.y for text in headings) + space.line_px / 2
             first_equal = next(filter(self._all_servers_agree, table), None)
@@ -397,7 +404,7 @@ class StorePictureLayout:
         counts = f"{count} {self._omission_note(blocks)}".strip()
         notes = space.notes([counts, remark(self._stores)], bottom)
         height = bottom + len(notes) * space.line_px
-        return Picture("kvStore", space.width_px, height, [*shapes, *notes])
+        return Picture(TITLE, space.width_px, height, [*shapes, *notes])
 
     def _texts(
         self, lines: list[str], left: float, top: float, colour: Colour, *, is_bold: bool = False
@@ -447,17 +454,17 @@ class StorePictureLayout:
         """How many keys are not shown, and how many of those differ between servers."""
         stores = self._stores
         if not blocks:
-            return "No running server has a key."
+            return NO_KEYS
         shown_keys = [block.row["key"] for block in blocks]
         omitted_count = len(stores.all) - sum(map(stores.has, shown_keys))
         differing_count = len(stores.differing) - sum(map(stores.differs, shown_keys))
-        verb = "differs" if differing_count == 1 else "differ"
-        verdict = (
-            f", of which {differing_count:,} {verb}"
-            if differing_count and not self._is_busy
-            else ""
-        )
-        return f"Not shown: {counted(omitted_count, 'key')}{verdict}." if omitted_count else ""
+        omission = counted(omitted_count, "key")
+        if differing_count and not self._is_busy:
+            verb = "differs" if differing_count == 1 else "differ"
+            omission = SOME_HIDDEN_DIFFER.format(
+                keys=omission, count=f"{differing_count:,}", verb=verb
+            )
+        return f"Not shown: {omission}." if omitted_count else ""
 
 
 def _split_into_tables(blocks: list[Block], lines: int) -> list[list[Block]]:

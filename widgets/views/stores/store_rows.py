@@ -10,6 +10,7 @@ from typing import TypedDict
 from raftcore.statemachine.display_text import excerpts, first_differences, key_text, value_text
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.format import LONGEST_DETAIL, clip
+from widgets.views.stores.constants import ALL_AGREE, ONLY_KEY_DIFFERS, SOME_DIFFER
 from widgets.views.stores.differing_fields import ABSENT, differing_fields
 from widgets.views.stores.stores import StoreKeys
 
@@ -130,17 +131,18 @@ def _details(values: list[str], *, is_opened: bool) -> dict[str | None, str]:
 
 
 def heading(keys: StoreKeys, *, is_busy: bool = False) -> str:
-    """How many keys there are, and how many differ. texts.js has the same words."""
+    """How many keys there are, and how many differ."""
     total = counted(len(keys.all), "key")
     if is_busy:  # the rest would change with every write
         return total
     count = len(keys.differing)
     if count and len(keys.all) == 1:
-        return f"{total} differs"
+        return ONLY_KEY_DIFFERS.format(keys=total)
     if count:
-        return f"{count:,} of {total} {'differs' if count == 1 else 'differ'}"
+        verb = "differs" if count == 1 else "differ"
+        return SOME_DIFFER.format(count=f"{count:,}", keys=total, verb=verb)
     store_count = len(keys.standings) - len(keys.servers_in("crashed"))
-    return f"{total}, all agree" if keys.all and store_count > 1 else total
+    return ALL_AGREE.format(keys=total) if keys.all and store_count > 1 else total
 
 
 def remark(keys: StoreKeys) -> str:

@@ -1,23 +1,37 @@
 // The texts of the stores' table.
 
+import {
+  AGREEMENT,
+  ALL_AGREE,
+  KEY_HEADING,
+  NEWEST_HEADING,
+  NO_KEYS,
+  ONLY_KEY_DIFFERS,
+  SAME,
+  SOME_DIFFER,
+  SOME_HIDDEN_DIFFER,
+  STALE,
+  TITLE,
+} from "./constants.js";
+
 /** @param {number} count */
 function countKeys(count, noun = "key") {
   return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 export const STORES = {
-  title: "kvStore",
+  title: TITLE,
   about: "Each server's key–value store. Click a key to read its values in full.",
   filter: "Filter",
   aboutFilter: "Filter the keys",
-  key: "key",
-  stale: "stale",
-  same: "same",
-  agreement: "These keys agree:",
-  newest: "newest",
+  key: KEY_HEADING,
+  stale: STALE,
+  same: SAME,
+  agreement: AGREEMENT,
+  newest: NEWEST_HEADING,
   aboutNewest: "The newest value of each key. Pause to see which servers have it.",
   /**
-   * The heading, as in store_rows.py, and a short form of it.
+   * The heading, and a short form of it.
    * @param {StoresState} state @param {boolean} isBusy
    */
   headings({ total, differing, servers }, isBusy) {
@@ -25,10 +39,10 @@ export const STORES = {
     if (isBusy) return [keys, keys];
     const count = differing.toLocaleString("en");
     const verb = differing === 1 ? "differs" : "differ";
-    const subject = total === 1 ? keys : `${count} of ${keys}`;
-    if (differing) return [`${subject} ${verb}`, `${count} ${verb}`];
+    const verdict = total === 1 ? ONLY_KEY_DIFFERS({ keys }) : SOME_DIFFER({ count, keys, verb });
+    if (differing) return [verdict, `${count} ${verb}`];
     const stores = servers.filter(({ condition }) => condition !== "crashed");
-    return [total && stores.length > 1 ? `${keys}, all agree` : keys, keys];
+    return [total && stores.length > 1 ? ALL_AGREE({ keys }) : keys, keys];
   },
   aboutDiffering: "Show only the keys that differ between servers",
   moreBelow: ["↓ Scroll for the rest.", "↓ More."],
@@ -36,10 +50,9 @@ export const STORES = {
   outOfSight(above, below, differing) {
     const keys = `${above ? "↑" : ""}${below ? "↓" : ""} ${countKeys(above + below, "more key")}`;
     const verb = differing === 1 ? "differs" : "differ";
-    return [
-      differing ? `${keys}, of which ${differing.toLocaleString("en")} ${verb}.` : `${keys}.`,
-      `${keys}.`,
-    ];
+    const count = differing.toLocaleString("en");
+    const omission = differing ? SOME_HIDDEN_DIFFER({ keys, count, verb }) : keys;
+    return [`${omission}.`, `${keys}.`];
   },
   /**
    * A key's values in full, each with the servers that have it. `cells` has, for each server, the
@@ -76,5 +89,5 @@ export const STORES = {
   },
   noMatch: "No such key.",
   noneDiffers: "No key differs.",
-  empty: "No running server has a key.",
+  empty: NO_KEYS,
 };

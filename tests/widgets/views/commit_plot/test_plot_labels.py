@@ -10,8 +10,9 @@ import pytest
 
 from raftcore import Cluster
 from widgets import CommitPlot, LivePlot, figures
+from widgets.views.commit_plot.constants import QUIET_MS
 from widgets.views.commit_plot.plot_labels import commit_labels
-from widgets.views.commit_plot.time_axis import QUIET_MS, TimeAxis
+from widgets.views.commit_plot.time_axis import TimeAxis
 
 
 def read_labels(texts) -> dict[str, int]:

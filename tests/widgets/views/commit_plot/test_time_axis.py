@@ -9,7 +9,8 @@ import pytest
 from raftcore import Config
 from widgets.view_data.series import TimelineSeries
 from widgets.views.commit_plot.commit_lines import RETENTION
-from widgets.views.commit_plot.time_axis import QUIET_MS, quiet_periods
+from widgets.views.commit_plot.constants import QUIET_MS
+from widgets.views.commit_plot.time_axis import quiet_periods
 
 
 def with_commits(moments) -> TimelineSeries:

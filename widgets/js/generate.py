@@ -1,13 +1,16 @@
-"""Writes the types against which the JavaScript is checked.
+"""Writes the files through which the JavaScript gets its types and constants from Python.
 
-These are the types of the views' states and of the browser's commands.
+types.d.ts has the types of the views' states and of the browser's commands. Each constants.py gets
+a constants.js beside it, in which a text with {fields} is a function of these fields.
 """
 
 import inspect
+import json
 from collections.abc import Iterator
 from importlib import import_module
 from pathlib import Path
-from types import NoneType, UnionType
+from string import Formatter
+from types import ModuleType, NoneType, UnionType
 from typing import (
     Any,
     Literal,
@@ -24,11 +27,9 @@ from msgspec.structs import fields
 
 from widgets.play.commands import ACTION_TYPES, ClusterCommand, PlayerCommand
 
+ROOT = Path(__file__).parents[2]
 TYPES = Path(__file__).with_name("types.d.ts")
-HEADER = (
-    "// Written by `python -m widgets.js.write_types` from each state.py and play/commands.py. "
-    "Do not edit.\n"
-)
+HEADER = "// Written by `make tidy` from {source}. Do not edit.\n"
 SIMPLE_TYPES: dict[Any, str] = {
     str: "string",
     int: "number",
@@ -106,13 +107,14 @@ def typed_dicts_in(hint: Any) -> Iterator[type]:
         yield hint
 
 
+def import_file(file: Path) -> ModuleType:
+    return import_module(".".join(file.relative_to(ROOT).with_suffix("").parts))
+
+
 def types_text() -> str:
     """The text of types.d.ts."""
-    root = Path(__file__).parents[2]
-    files = sorted(root.glob("widgets/**/state.py"))
-    modules = [
-        import_module(".".join(file.relative_to(root).with_suffix("").parts)) for file in files
-    ]
+    header = HEADER.format(source="each state.py and play/commands.py")
+    modules = [import_file(file) for file in sorted(ROOT.glob("widgets/**/state.py"))]
     members = [member for module in modules for member in vars(module).values()]
     kinds = dict.fromkeys(kind for member in members for kind in typed_dicts_in(member))
     # The only annotated names at the top level of a state.py are type aliases.
@@ -123,9 +125,57 @@ def types_text() -> str:
     ]
     commands = [f"  | {command_text(kind)}" for kind in get_args(ClusterCommand | PlayerCommand)]
     return "\n".join(
-        [HEADER, *aliases, "", "type KernelCommand =", *commands, "", *map(interface_text, kinds)]
+        [header, *aliases, "", "type KernelCommand =", *commands, "", *map(interface_text, kinds)]
     )
 
 
+def template_text(name: str, template: str) -> str:
+    """A text for `str.format` as a JavaScript function.
+
+    >>> print(template_text("END", "ends at {index}"))
+    /** @param {{ index: unknown }} fields */
+    export const END = (fields) => `ends at ${fields.index}`;
+    """
+    body = ""
+    field_types = []
+    for literal, field, format_spec, conversion in Formatter().parse(template):
+        escaped_literal = json.dumps(literal, ensure_ascii=False)[1:-1]
+        body += escaped_literal.replace("`", r"\`").replace("$", r"\$")
+        if field is None:
+            continue
+        if format_spec or conversion or not field.isidentifier():
+            raise ValueError(f"{name}: the browser can fill only plain fields, such as {{index}}")
+        body += "${fields." + field + "}"
+        field_types.append(f"{field}: unknown")
+    comment = "/** @param {{ " + ", ".join(dict.fromkeys(field_types)) + " }} fields */"
+    return f"{comment}\nexport const {name} = (fields) => `{body}`;"
+
+
+def constant_text(name: str, value: object) -> str:
+    """A constant as a JavaScript export. A dict must map texts to texts."""
+    if isinstance(value, str) and "{" in value:
+        return template_text(name, value)
+    export = f"export const {name} = {json.dumps(value, ensure_ascii=False)};"
+    if isinstance(value, dict):
+        return "/** @type {Record<string, string>} */\n" + export
+    return export
+
+
+def constants_text(file: Path) -> str:
+    """The text of the constants.js for this constants.py."""
+    members = vars(import_file(file))
+    exports = [constant_text(name, value) for name, value in members.items() if name.isupper()]
+    return "\n".join([HEADER.format(source=file.name), *exports, ""])
+
+
+def generated_files() -> dict[Path, str]:
+    """The text that each generated file should have."""
+    texts = {TYPES: types_text()}
+    for file in sorted(ROOT.glob("widgets/**/constants.py")):
+        texts[file.with_suffix(".js")] = constants_text(file)
+    return texts
+
+
 if __name__ == "__main__":
-    TYPES.write_text(types_text(), encoding="utf-8")
+    for path, text in generated_files().items():
+        path.write_text(text, encoding="utf-8")

@@ -1,0 +1,48 @@
+"""The numbers and texts that the logs have both in the browser and in pictures.
+
+`make tidy` writes constants.js from this file.
+"""
+
+from raftcore.explain.fates import Fate
+
+SHORT_VALUE = 2
+"""A value of up to this many characters takes about as much room beside its key as a term."""
+LONGEST_BOLD_VALUE = 30
+COLUMNS_AHEAD = 5
+"""How many columns follow the last index of the list, if some log is longer."""
+LAGGING_COLUMNS = 8
+"""A log that ends this many columns early says so. With fewer, the note would flicker."""
+STRUCK_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.LOST, Fate.SKIPPED)
+
+# ---- titles and legends
+
+TITLE = "Logs"
+SAVED_TITLE = "Saved logs"
+COMMIT_BAR = "commit index"
+APPLIED_BAR = "last applied"
+NOT_KNOWN_COMMITTED = "not known to be committed"
+DASH_LEGEND = f"dashed: {NOT_KNOWN_COMMITTED}"
+SAVED_DASH_LEGEND = "dashed: saved, but not applied"
+HOLLOW_LEGEND = "hollow L: a leader that can't commit"
+
+# ---- rows
+
+DOWN = "down"
+HALTED = "halted"
+SNAPSHOT = "snapshot"
+SNAPSHOT_END = "to {index}"
+EMPTY_LOG = "empty"
+LOG_END = "ends at {index}"
+CONTINUATION = "to {index} ▸"
+LOSS_FROM = "{note} from {index}"
+
+# ---- the list of commands
+
+ONE_NO_OP = "#{index} is a no-op"
+SEVERAL_NO_OPS = "{first}–{last} are no-ops"
+ONE_UNLISTED = "#{index} not listed"
+SEVERAL_UNLISTED = "{first}–{last} not listed"
+SKIPPED_NOTE = "skipped as a repeat"
+RETRY = "retry"
+RETRY_OF = "retry of #{index} from term {term}"
+RETRY_WITH_NOTE = "retry · {note}"

@@ -142,13 +142,13 @@ def after_commit(node: HookedNode, old_commit_index: Index) -> None:
             node.replicate()
 
 
-# ---- overload protection
+# ---- rules of Figure 2, with overload protection if that is on
 
 
-def start_protected_heartbeat(node: HookedNode, follower: ServerId) -> None:
-    """Send a heartbeat behind the data in flight, and another that overtakes it."""
+def start_heartbeat(node: HookedNode, follower: ServerId) -> None:
+    """Send a heartbeat. With protection, a second one overtakes the data in flight."""
     me = node.state
-    if me.progress[follower].omits_rounds:
+    if not me.config.is_overload_protected or me.progress[follower].omits_rounds:
         node.rules.start_heartbeat(me, follower)
         return
     if overload.has_data_in_flight(me, follower):
@@ -161,9 +161,12 @@ def start_protected_heartbeat(node: HookedNode, follower: ServerId) -> None:
         node.rules.start_heartbeat(me, follower)
 
 
-def handle_protected_reply(node: HookedNode, reply: AppendEntriesReply) -> None:
+def handle_append_entries_reply(node: HookedNode, reply: AppendEntriesReply) -> None:
     """Pass a reply to the rule of Figure 2, unless it answers a bare heartbeat."""
     me = node.state
+    if not me.config.is_overload_protected:
+        node.rules.handle_append_entries_reply(me, reply)
+        return
     overload.note_missing_round(me, reply)
     if not overload.is_protected(me, reply):
         node.rules.handle_append_entries_reply(me, reply)
@@ -171,7 +174,6 @@ def handle_protected_reply(node: HookedNode, reply: AppendEntriesReply) -> None:
         overload.handle_bare_reply(me, reply)
     else:
         _handle_ordered_reply(node, reply)
-    node.continue_replication(reply.follower_id)
 
 
 def _handle_ordered_reply(node: HookedNode, reply: AppendEntriesReply) -> None:
@@ -188,9 +190,11 @@ def _handle_ordered_reply(node: HookedNode, reply: AppendEntriesReply) -> None:
         overload.after_refusal(me, reply)
 
 
-def answer_protected_request(node: HookedNode, request: ClientRequest) -> ClientReply | None:
-    """Pass a request to the rule of Figure 2, unless it is already waiting in the log."""
+def answer_client_request(node: HookedNode, request: ClientRequest) -> ClientReply | None:
+    """Pass a request to the rule of Figure 2, unless protection finds it waiting in the log."""
     me = node.state
+    if not me.config.is_overload_protected:
+        return node.rules.answer_client_request(me, request)
     if overload.is_waiting(me, request):
         return None
     reply = node.rules.answer_client_request(me, request)

@@ -2,7 +2,7 @@
 
 Every input goes through `step`, which decides which rule to call. `rules.x` is the function `x` in
 `election`, `replication`, `quorum` or an extension, unless you have replaced it. The extensions
-are called through `hooks`.
+are called through `hooks`. A hook with the name of a rule calls it, unless an extension steps in.
 
 `step` sends and saves nothing itself; it returns a Ready. The server carries out Readys in order,
 and sends or applies nothing until the disk has synced. It then steps the node with `Saved`.
@@ -114,10 +114,8 @@ class RaftNode:
         match stimulus:
             case AppendEntries():
                 self._answer_append(stimulus, rules.answer_append_entries(me, stimulus))
-            case AppendEntriesReply() if me.config.is_overload_protected:
-                hooks.handle_protected_reply(self, stimulus)
             case AppendEntriesReply():
-                rules.handle_append_entries_reply(me, stimulus)
+                hooks.handle_append_entries_reply(self, stimulus)
                 self.continue_replication(stimulus.follower_id)
             case Saved():
                 self._note_saved()
@@ -196,24 +194,18 @@ class RaftNode:
     def send_heartbeats(self) -> None:
         me = self.state
         for peer in me.progress:
-            if me.config.is_overload_protected:
-                hooks.start_protected_heartbeat(self, peer)
-            else:
-                self.rules.start_heartbeat(me, peer)
+            hooks.start_heartbeat(self, peer)
         hooks.after_heartbeats(me)
 
     def _answer_client_requests(self, requests: tuple[ClientRequest, ...]) -> None:
         """Append and replicate commands. A read may instead wait for heartbeats (§8)."""
         me = self.state
-        rules = self.rules
         for request in requests:
             is_read = type(request.command) is Get and request.command.mode is not ReadMode.LOG
             if is_read:
-                reply = rules.answer_read(me, request)
-            elif me.config.is_overload_protected:
-                reply = hooks.answer_protected_request(self, request)
+                reply = self.rules.answer_read(me, request)
             else:
-                reply = rules.answer_client_request(me, request)
+                reply = hooks.answer_client_request(self, request)
             if reply:
                 me.send(request.client_id, reply)
         if me.leader_state:

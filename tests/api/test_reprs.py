@@ -7,8 +7,10 @@ from collections.abc import Mapping
 from importlib import import_module
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.needs import needs_posix
 from helpers.public_modules import PUBLIC
+from helpers.single_server import SingleServer
 
 from raftcore import Cluster, Config, Rulebook
 from raftcore.checks import check, history
@@ -16,6 +18,8 @@ from raftcore.course import EXERCISES, Tutorial
 from raftcore.fuzz import FaultMix
 from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.study import LocalProcesses
+from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.membership import Configuration
 from widgets import Lab
 
 
@@ -54,6 +58,22 @@ def test_the_parts_of_a_long_run_have_short_reprs():
         assert_short((owner, *(getattr(owner, name) for name in names)))
     with Lab(cluster, playing=False) as lab:
         assert_short((lab, cluster.client(), check(history(cluster))))
+
+
+def test_a_server_and_its_node_show_how_far_they_are():
+    stage = SingleServer()
+    stage.lead()
+    assert repr(stage.server) == Mentions("S1 … applied_index=1")
+    assert repr(stage.server.node) == Mentions("S1 … current_term=1 … commit_index=1")
+
+
+def test_an_incoming_snapshot_shows_its_size_instead_of_its_data():
+    stage = SingleServer()
+    configuration = Configuration(stage.members)
+    stage.receive(InstallSnapshot(1, "S2", 5, 1, configuration, 0, b"x" * 900, done=False))
+    transfer = stage.server.node.state.incoming_snapshot
+    assert "900" in repr(transfer)
+    assert_short(transfer)
 
 
 def test_settings_and_tools_have_short_reprs():

@@ -255,6 +255,17 @@ def test_a_rule_that_rewinds_next_index_repeats_nothing_in_flight(count: int) ->
     assert list(progress.in_flight) == list(range(3, count + 2))
 
 
+@pytest.mark.parametrize("success", [True, False])
+def test_a_leader_whose_rule_steps_down_at_a_reply_sends_nothing_more(success: bool) -> None:
+    network = network_led_by_s1(config=LIMITED)
+    (append,) = step(network, write(1))
+    network.nodes["S1"].rules = Rules(handle_append_entries_reply=lambda me, _: me.step_down())
+    reply = AppendEntriesReply(1, "S2", success, 2, prev_log_index=1, round=append.round)
+    assert not step(network, reply)
+    assert not network.is_leader("S1")
+    assert network.commit("S1") == 1
+
+
 @pytest.mark.parametrize(
     "value_bytes, knows_match, asks_first",
     [(1_000, False, False), (1_001, False, True), (1_001, True, False)],

@@ -4,6 +4,7 @@ import pytest
 from helpers.raft_network import STANDARD_RULES, WITHOUT_SNAPSHOTS, RaftNetwork, network_led_by_s1
 
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, Saved
+from raftcore.consensus.rule_table import Rules
 from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.extension_messages import PreVoteReply
@@ -160,6 +161,21 @@ def test_read_before_the_first_commit_does_not_wait_for_a_heartbeat() -> None:
     network.deliver_between(*network.members)
 
     assert network.served_reads == [("S1", read, 1)]
+
+
+def test_read_still_waits_if_a_wrong_rule_commits_an_entry_of_an_earlier_term() -> None:
+    """Thesis 6.4, step 1: only a commit in its own term tells the leader all that is committed."""
+    network = RaftNetwork(3, logs={"S1": "1 1"}, term=1)
+    network.elect("S1", heard_by="S2")
+    read = network.read("S1")
+    network.nodes["S1"].rules = Rules(advance_commit_index=lambda me: me.commit_to(1))
+    network.heartbeat("S1", heard_by="S2")
+    assert network.commit("S1") == 1
+    assert network.served_reads == []
+
+    network.nodes["S1"].rules = STANDARD_RULES
+    network.propose("S1", "new", heard_by="S2")
+    assert network.served_reads == [("S1", read, 3)]
 
 
 def test_learners_do_not_confirm_reads() -> None:

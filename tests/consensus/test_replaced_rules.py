@@ -8,8 +8,10 @@ from types import FrameType, FunctionType
 from typing import Any
 
 import pytest
+from helpers.raft_network import FIGURE_2_CONFIG, network_led_by_s1
 
 from raftcore import PRODUCTION, Cluster, Rules
+from raftcore.consensus import NodeState, Reason
 from raftcore.vocabulary import quorum
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.membership import Configuration
@@ -97,3 +99,32 @@ def test_is_quorum_decides_commits_reads_and_check_quorum(
     cluster.run_for(1_000)
     assert operation.done() == is_answered
     assert (cluster.servers[leader].role == "leader") == is_answered
+
+
+def test_no_read_is_confirmed_until_the_rules_quorum_has_answered_this_leader() -> None:
+    network = network_led_by_s1(config=FIGURE_2_CONFIG)
+    network.restart("S1")
+    network.elect("S1", heard_by="S2")
+    network.nodes["S1"].rules = Rules(is_quorum=everybody)
+    read = network.read("S1")
+    network.deliver_between("S1", "S2")
+    assert network.served_reads == []
+    network.heartbeat("S1", heard_by="S2 S3")
+    assert network.served_reads == [("S1", read, 2)]
+
+
+def test_a_leader_that_steps_down_in_its_heartbeat_rule_refuses_the_waiting_read() -> None:
+    def resign(me: NodeState, _follower: ServerId) -> None:
+        me.step_down()
+
+    network = network_led_by_s1()
+    network.nodes["S1"].rules = Rules(start_heartbeat=resign)
+    network.read("S1")
+    (reply,) = network.take_messages()
+    assert reply.reason is Reason.NOT_LEADER
+    assert network.served_reads == []
+
+
+def test_a_rule_without_a_signature_is_accepted() -> None:
+    # Like many compiled functions, `max` has no signature.
+    assert Rules(is_quorum=max).custom == ["is_quorum"]

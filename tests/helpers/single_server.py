@@ -35,7 +35,10 @@ class SingleServer:
         sync_ms: float = SYNC_MS,
         rules: Rules = Rules(),  # noqa: B008
         config: Config = FIGURE_2_CONFIG,
+        *,
+        keeps_events: bool = True,
     ) -> None:
+        self.keeps_events = keeps_events
         self.rules, self.config = rules, config
         self.members = tuple(f"S{number}" for number in range(1, size + 1))
         self.clock = VirtualClock()
@@ -62,7 +65,7 @@ class SingleServer:
             self.disk,
             self.clock,
             send,
-            self.events.append,
+            self.events.append if self.keeps_events else None,
             self.halt,
         )
         self.server.start()

@@ -3,12 +3,21 @@
 import pytest
 from helpers.single_server import SYNC_MS, SingleServer, granted
 
+from raftcore.consensus.node_io import ProposeConfChange
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER
 from raftcore.vocabulary.commands import Get, ReadMode, Set
-from raftcore.vocabulary.events import Applied, RoleChanged, Synced, VoteGranted
+from raftcore.vocabulary.disk_state import DiskState
+from raftcore.vocabulary.events import (
+    Applied,
+    MembershipChangeEnded,
+    RoleChanged,
+    Synced,
+    VoteGranted,
+)
 from raftcore.vocabulary.initial_logs import log_of
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -269,6 +278,28 @@ def test_stopped_server_does_nothing() -> None:
     stage.run_to(2_000)
     assert stage.sent == []
     assert not [event for event in stage.events if isinstance(event, Synced)]
+
+
+@pytest.mark.parametrize("sync_fails", [False, True])
+def test_stopped_server_ignores_the_end_of_a_sync(sync_fails: bool) -> None:
+    """A real disk reports the end of a sync even if the server has stopped meanwhile."""
+    stage = SingleServer()
+    stage.disk.state = DiskState(SYNC_MS, sync_fails=sync_fails)
+    stage.receive(RequestVote(1, "S2", 0, 0))
+    stage.server.stop()
+    stage.events.clear()
+    stage.run_to(2 * SYNC_MS)
+    assert (stage.sent, stage.events, stage.halted) == ([], [], [])
+
+
+def test_server_that_is_stopped_twice_reports_its_failed_membership_change_once() -> None:
+    stage = SingleServer()
+    stage.lead()
+    stage.server.receive(ProposeConfChange(Configuration((*stage.members, "S4"))))
+    stage.events.clear()
+    stage.server.stop()
+    stage.server.stop()
+    assert [type(event) for event in stage.events] == [MembershipChangeEnded]
 
 
 def test_restarted_server_applies_its_log_again() -> None:

@@ -124,6 +124,20 @@ def test_full_disk_halts_the_server_before_it_replies() -> None:
     assert "disk is full" in stage.halted[0]
 
 
+@pytest.mark.parametrize("keeps_events", [True, False])
+def test_server_halts_when_its_snapshot_needs_a_lost_entry(keeps_events: bool) -> None:
+    """S3 leads without the committed entries, as it can after disks were wiped (§5.4.3)."""
+    stage = SingleServer(sync_ms=0, keeps_events=keeps_events)
+    stage.receive(AppendEntries(1, "S2", 0, 0, tuple(log_of("1 1 1")), 3))
+    stage.receive(AppendEntries(2, "S3", 0, 0, tuple(log_of("2")), 0))
+    stage.run_to(1)
+    assert stage.server.alive
+    stage.server.compact()
+    assert not stage.server.alive
+    assert stage.halted == [Mentions("index 1 … 3")]
+    assert stage.on_disk()[1] == list(log_of("2"))
+
+
 def test_server_takes_snapshots_and_restarts_from_them() -> None:
     stage = SingleServer(config=replace(FIGURE_2_CONFIG, snapshot_every=3))
     stage.lead()

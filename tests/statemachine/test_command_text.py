@@ -216,5 +216,12 @@ def test_a_curly_quote_that_is_not_closed_is_shown() -> None:
         parse_command("SET city “New York")
 
 
+@pytest.mark.parametrize("value", [None, 42, b"GET x", ["GET", "x"]])
+def test_a_value_that_is_not_text_is_refused_with_an_example(value: object) -> None:
+    with pytest.raises(CommandError) as caught:
+        parse_command(value)
+    assert str(caught.value) == Mentions(f"{value!r} … SET")
+
+
 def test_a_list_may_mix_texts_and_commands() -> None:
     assert parse_commands("commands", ["SET x 1", Get("x")], ()) == (Set("x", "1"), Get("x"))

@@ -22,6 +22,12 @@ def test_reading_changes_nothing() -> None:
     assert store.changes() == ()
 
 
+def test_a_store_prints_like_a_dict_of_its_current_values() -> None:
+    store = Store({"old": "1", "seats": "[1,2]"})
+    store["total"] = store.pop("old")
+    assert repr(store) == repr({"seats": [1, 2], "total": 1})
+
+
 def test_changes_are_collected_even_if_made_in_place() -> None:
     stored = {"seats": '{"a":[]}', "old": "1"}
     store = Store(stored)

@@ -68,6 +68,18 @@ def test_power_failure_keeps_any_part_of_unsynced_data() -> None:
     assert left == {whole[:end] for end in range(9)} | {bytes(end) for end in range(9)}
 
 
+def test_truncating_unsynced_data_leaves_the_rest_for_the_next_sync() -> None:
+    disk = disk_on(Clock(), sync_ms=0)
+    disk.append("a", b"one")
+    disk.append("a", b"two")
+    disk.truncate("a", 4)
+    assert not disk.keeps_all
+    disk.sync(ignore_sync)
+    assert list(disk.files["a"].durable_ranges()) == [range(4)]
+    disk.crash(Random(0))
+    assert disk.read("a") == b"onet"
+
+
 def test_sectors_are_written_whole_and_in_any_order() -> None:
     left = set()
     for seed in range(3_000):

@@ -11,6 +11,7 @@ from raftcore import Cluster, Config, Recording, Store, diff
 from raftcore.server import Server
 from raftcore.trace.identity import run_digest
 from raftcore.vocabulary.events import ConfigChanged, Event, MessageSent, ServerEvent
+from raftcore.vocabulary.messages import Opaque
 
 
 def divide(store: Store, divisor: int) -> float:
@@ -71,6 +72,15 @@ def test_the_time_the_server_and_the_numbers_of_each_kind_of_event_count(cluster
             variants.append(replace(event, message=replace(event.message, term=99)))
         for variant in variants:
             assert run_digest([variant]) != run_digest([event]), variant
+
+
+def test_bytes_in_an_opaque_message_count():
+    def digest_of(token: bytes) -> str:
+        message = Opaque("Vote", {"token": token}, 1)
+        return run_digest([MessageSent(0.0, 1, "S1", "S2", message, 10.0)])
+
+    assert digest_of(b"\xff") == digest_of(b"\xff")
+    assert digest_of(b"\xff") != digest_of(b"\xfe")
 
 
 def test_a_new_kind_of_event_does_not_count(cluster: Cluster):

@@ -2,6 +2,7 @@
 
 import tracemalloc
 from random import Random
+from types import SimpleNamespace
 
 import msgspec
 import pytest
@@ -14,18 +15,30 @@ from hypothesis import strategies as st
 from raftcore import Cluster, Config
 from raftcore.cluster.scripting import run_until_view
 from raftcore.fuzz.runs.random_run import RandomRun
+from raftcore.trace.faults import FaultTracker
 from raftcore.trace.fold import FOLDS, apply_event, empty_view
 from raftcore.trace.log_view import CHUNK, LogView
+from raftcore.trace.run import observed_rules_in
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import ChangeMembership
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
+from raftcore.vocabulary.extension_messages import TimeoutNow
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.messages import ClientRequest, Entry
 from raftcore.vocabulary.persistent_state import Snapshot, SnapshotData
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.step_rules import OBSERVABLE_RULES
+
+S1_ELECTED = ev.RoleChanged(0, "S1", Role.LEADER, 2)
+
+
+def view_after(*events: ev.Event) -> ClusterView:
+    return Trace(["S1", "S2"], events).view()
+
 
 # ---- the fold
 
@@ -230,6 +243,128 @@ def test_command_is_pending_until_its_result() -> None:
     assert [(outcome.client, outcome.ok) for outcome in cluster.view.completed] == [("C1", True)]
 
 
+def test_a_request_or_a_queued_command_does_not_make_an_idle_client_wait() -> None:
+    sent = ev.MessageSent(1, 7, "C1", "S1", ClientRequest("C1", 1, Set("x", "1")), 10)
+    view = view_after(sent, ev.Queued(2, "C1", 2, Set("x", "2")))
+    assert not view.pending
+    assert dict(view.messages) == {7: sent}
+    assert view.at_ms == 2
+
+
+@pytest.mark.parametrize(
+    "sender, term, void_leases", [("S1", 2, ["S1"]), ("S1", 1, []), ("S2", 0, []), ("S9", 2, [])]
+)
+def test_timeout_now_voids_only_the_lease_of_its_terms_leader(sender, term, void_leases) -> None:
+    view = view_after(S1_ELECTED, ev.MessageSent(1, 1, sender, "S2", TimeoutNow(term, sender), 10))
+    assert [name for name, server in view.servers.items() if server.is_lease_void] == void_leases
+
+
+@pytest.mark.parametrize(
+    "events, names", [([S1_ELECTED], ["S1"]), ([S1_ELECTED, ev.Paused(0, "S1")], []), ([], [])]
+)
+def test_only_a_running_leader_takes_up_a_membership_change(events, names) -> None:
+    view = view_after(*events, ev.Acted(1, ChangeMembership(voters=("S1",), at_ms=1)))
+    assert [name for name, server in view.servers.items() if server.changes_membership] == names
+
+
+@pytest.mark.parametrize(
+    "events, status",
+    [
+        ([], "leader"),
+        ([ev.Paused(1, "S1")], "paused"),
+        ([ev.Paused(1, "S1"), ev.Crashed(2, "S1")], "crashed"),
+        ([ev.Halted(1, "S1", "its disk is full")], "halted"),
+    ],
+)
+def test_status_is_the_role_or_why_the_server_does_not_run(events, status) -> None:
+    assert view_after(S1_ELECTED, *events).servers["S1"].status == status
+
+
+def test_leaders_are_found_by_name_and_by_view() -> None:
+    view = view_after(S1_ELECTED)
+    assert "S1" in view.leaders
+    assert "S2" not in view.leaders
+    assert view.servers["S1"] in view.leaders
+    assert view.servers["S2"] not in view.leaders
+
+
+def test_other_events_of_a_server_neither_begin_nor_end_a_fault() -> None:
+    tracker = FaultTracker(["S1"], Config())
+    [fault] = tracker.absorb(ev.ClockRateChanged(0, "S1", 2.0))
+    assert tracker.absorb(S1_ELECTED) == []
+    assert tracker.active == {("clock", "S1"): [fault]}
+
+
+# ---- traces that lack events, such as those of a live server that was killed
+
+
+@pytest.mark.parametrize("event", [ev.Committed(1, "S1", 1), ev.Applied(1, "S1", 1, None, None)])
+def test_fates_are_unknown_once_a_server_uses_an_entry_that_the_trace_lacks(event) -> None:
+    appended = ev.EntriesAppended(0, "S1", 1, (Entry(1),))
+    assert view_after(appended, event).entry_history is not None
+    assert view_after(event).entry_history is None
+
+
+def test_applying_an_entry_that_is_not_in_the_log_still_changes_the_store() -> None:
+    server = view_after(ev.Applied(1, "S1", 1, "city", "Oslo")).servers["S1"]
+    assert server.last_applied == 1
+    assert dict(server.encoded_store) == {"city": "Oslo"}
+    assert not server.sessions
+
+
+def test_a_command_that_removes_an_unknown_key_still_makes_its_other_changes() -> None:
+    called = ev.Called(1, "S1", 1, True, None, (("town", None), ("city", "Oslo")))
+    assert dict(view_after(called).servers["S1"].encoded_store) == {"city": "Oslo"}
+
+
+def test_the_expiry_of_an_unknown_session_changes_no_server() -> None:
+    assert view_after(ev.SessionExpired(1, "S1", "C1", 2)).servers == view_after().servers
+
+
+def test_entries_that_the_trace_lacks_can_be_replaced() -> None:
+    view = view_after(
+        ev.LogTruncated(1, "S1", 3),
+        ev.LogTruncated(2, "S1", 0),
+        ev.EntriesAppended(2, "S1", 1, (Entry(2),)),
+    )
+    assert list(view.servers["S1"].log) == [Entry(2)]
+
+
+# ---- opaque nodes
+
+LOG_SAVED = ev.LogSaved(0, "S1", 0, 0, 1, (Entry(1), Entry(2)))
+
+
+@pytest.mark.parametrize(
+    "base_index, base_term, first_index, terms",
+    [(0, 0, 3, [1, 2, 4]), (0, 0, 2, [1, 4]), (0, 0, 1, [4]), (5, 3, 6, [4])],
+)
+def test_saved_entries_replace_the_saved_log_from_their_index(
+    base_index, base_term, first_index, terms
+) -> None:
+    saved = ev.LogSaved(1, "S1", base_index, base_term, first_index, (Entry(4),))
+    log = view_after(LOG_SAVED, saved).servers["S1"].saved_log
+    assert (log.base_index, log.base_term) == (base_index, base_term)
+    assert [entry.term for entry in log] == terms
+
+
+@pytest.mark.parametrize("hides_log", [False, True])
+def test_the_saved_log_is_shown_until_it_is_no_longer_recognised(hides_log: bool) -> None:
+    view = view_after(LOG_SAVED, ev.RecognitionEnded(1, "S1", "its format changed", hides_log))
+    assert (view.servers["S1"].saved_log is None) == hides_log
+
+
+def test_a_rule_is_observed_only_if_it_is_checked_in_every_opaque_node() -> None:
+    trace = Trace(["S1", "S2"])
+    run = SimpleNamespace(trace=trace)
+    for name in trace.server_ids:
+        trace.emit(ev.NodeStarted(0, name, "raft.go", is_opaque=True))
+    trace.emit(ev.RecognitionStarted(0, "S1", OBSERVABLE_RULES[:3]))
+    assert observed_rules_in(run) == ()
+    trace.emit(ev.RecognitionStarted(0, "S2", OBSERVABLE_RULES[1:]))
+    assert observed_rules_in(run) == OBSERVABLE_RULES[1:3]
+
+
 # ---- the stream
 
 
@@ -293,6 +428,16 @@ def test_log_view_uses_the_papers_indexes(subtests: pytest.Subtests) -> None:
     for index in (0, 4, -1):
         with subtests.test(index=index), pytest.raises(IndexError, match=f"index {index};.* 1 … 3"):
             log[index]
+
+
+def test_log_view_refuses_a_slice_and_suggests_a_window() -> None:
+    with pytest.raises(TypeError, match="window"):
+        LogView().append((Entry(1), Entry(2)))[1:]
+
+
+@pytest.mark.parametrize("other", [None, [Entry(1)], (Entry(1),)])
+def test_log_view_differs_from_values_of_other_types(other: object) -> None:
+    assert LogView().append((Entry(1),)) != other
 
 
 def test_appending_to_a_long_log_shares_its_storage() -> None:

@@ -298,7 +298,7 @@ def photograph_grades(browser: Browser) -> None:
         (course / "rules.zip").write_bytes(download())
         grade = "-m raftcore grade rules.zip --course course.toml --assignment rules"
         subprocess.run([sys.executable, *grade.split()], cwd=course, check=False)  # has problems
-        page = browser.new_page(viewport={"width": 1200, "height": 600})
+        page = browser.new_page(viewport={"width": 1200, "height": 616})
         page.goto((course / "grades-rules/feedback/1010/index.html").as_uri())
         page.screenshot(path=PICTURES / "feedback.png")
         page.goto((course / "grades-rules/grades.html").as_uri())

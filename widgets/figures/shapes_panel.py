@@ -1,4 +1,4 @@
-"""Paints the shapes of models/shapes.py in a panel whose axes are measured in pixels."""
+"""Paints the shapes of view_data/shapes.py in a panel whose axes are measured in pixels."""
 
 from abc import abstractmethod
 from typing import ClassVar

@@ -1,4 +1,4 @@
-"""Paints the shapes of models/shapes.py as SVG."""
+"""Paints the shapes of view_data/shapes.py as SVG."""
 
 from html import escape
 

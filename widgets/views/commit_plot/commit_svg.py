@@ -11,7 +11,7 @@ from widgets.palette import SERVER_LINE, term_line_colour, term_tint
 from widgets.text.labels import commit_title
 from widgets.view_data.series import Step
 from widgets.views.commit_plot.commit_lanes import CommitLane, periods_between, row_count
-from widgets.views.commit_plot.constants import QUIET_MS, SWATCH_PX
+from widgets.views.commit_plot.constants import QUIET_MS, SWATCH_PX, TIME_LABEL_GAP_PX
 from widgets.views.commit_plot.plot_labels import (
     DIGIT_PX,
     ROW_PX,
@@ -56,7 +56,6 @@ LINES_PX = 170
 AXIS_PX = 24
 LANE_PX = 18
 BAR_PX = 15
-GAP_PX = 5  # between two labels of the time axis
 FLOOR = TOP + LINES_PX
 """The y of the time axis."""
 
@@ -189,7 +188,7 @@ class StaticPlot:
         time = self._time
         edges = [time.begin_ms, *(at_ms for cut in time.cuts for at_ms in cut), time.end_ms]
         last_text = end_text(time.end_ms)
-        last_x = self._right - text_px(last_text) / 2 - GAP_PX
+        last_x = self._right - text_px(last_text) / 2 - TIME_LABEL_GAP_PX
         min_step_ms = max(100 if time.length_ms < QUIET_MS else 1_000, time.length_ms / 8)
         free_x = 0.0
         for from_ms, to_ms in zip(edges[::2], edges[1::2], strict=True):
@@ -198,7 +197,7 @@ class StaticPlot:
                 half_px = text_px(tick_text(at_ms)) / 2
                 if free_x + half_px <= x <= last_x - half_px:
                     yield text(x, FLOOR + 16, tick_text(at_ms), size=11, fill=SOFT)
-                    free_x = x + half_px + GAP_PX
+                    free_x = x + half_px + TIME_LABEL_GAP_PX
         yield text(self._right, FLOOR + 16, last_text, size=11, fill=SOFT)
 
     def _paths(self) -> Iterator[str]:

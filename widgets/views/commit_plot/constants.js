@@ -6,6 +6,7 @@ export const QUIET_MS = 2500.0;
 export const SHORTEST_CUT_MS = 1.0;
 export const CATCH_UP_MS = 1000.0;
 export const FEWEST_INDEXES = 3;
+export const TIME_LABEL_GAP_PX = 5;
 export const ALL_SERVERS = "all";
 export const OTHER_SERVERS = "others";
 export const NO_INDEX = "down";
@@ -24,6 +25,10 @@ export const KINDS = {"link": "link fault", "fault": "fault", "cut": "partition"
 export const BEFORE_BAR = {"leads": "elected", "down": "goes down"};
 /** @type {Record<string, string>} */
 export const AFTER_BAR = {"leads": "led", "down": "was down", "paused": "was paused", "cut off": "was cut off"};
+/** @param {{ words: unknown }} fields */
+export const LABEL_BEFORE = (fields) => `${fields.words} ▸`;
+/** @param {{ words: unknown }} fields */
+export const LABEL_AFTER = (fields) => `◂ ${fields.words}`;
 /** @param {{ duration: unknown }} fields */
 export const FOR_DURATION = (fields) => `for ${fields.duration}`;
 export const TENTHS_FROM_MS = 100;

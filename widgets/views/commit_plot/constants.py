@@ -16,6 +16,7 @@ SHORTEST_CUT_MS = 1.0
 CATCH_UP_MS = 1_000.0
 """For this long after a restart, a server's line does not stretch the axis of indexes."""
 FEWEST_INDEXES = 3
+TIME_LABEL_GAP_PX = 5
 
 # ---- the labels at the ends of the lines
 
@@ -40,6 +41,8 @@ KINDS = {"link": "link fault", "fault": "fault", "cut": "partition", "down": "do
 BEFORE_BAR = {"leads": "elected", "down": "goes down"}
 AFTER_BAR = {"leads": "led", "down": "was down", "paused": "was paused", "cut off": "was cut off"}
 """A label beside its bar stands at a time at which the state does not hold."""
+LABEL_BEFORE = "{words} ▸"
+LABEL_AFTER = "◂ {words}"
 FOR_DURATION = "for {duration}"
 TENTHS_FROM_MS = 100
 WHOLE_SECONDS_FROM_MS = 10_000

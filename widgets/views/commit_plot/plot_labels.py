@@ -21,6 +21,8 @@ from widgets.views.commit_plot.constants import (
     CUT_LEGEND,
     FOR_DURATION,
     KINDS,
+    LABEL_AFTER,
+    LABEL_BEFORE,
     LEADER_LEGEND,
     MARKS,
     MAX_RANGE_END,
@@ -186,8 +188,8 @@ def _label_short_bars(bars: list[PlacedBar], width: float) -> None:
 
 def _label_short_bar(bar: PlacedBar, free_x: float, limit: float) -> None:
     label = bar.name
-    label_before = f"{BEFORE_BAR.get(label, label)} ▸"
-    label_after = f"◂ {AFTER_BAR.get(label, label)}"
+    label_before = LABEL_BEFORE.format(words=BEFORE_BAR.get(label, label))
+    label_after = LABEL_AFTER.format(words=AFTER_BAR.get(label, label))
     before_x = bar.left - text_px(label_before) - PADDING_PX
     mark = MARKS.get(bar.period["kind"])
     # A sliver's label would seem to belong to the bar that it follows.

@@ -11,6 +11,8 @@ import {
   COMMIT_TITLE,
   CUT_LEGEND,
   FOR_DURATION,
+  LABEL_AFTER,
+  LABEL_BEFORE,
   LEADER_LEGEND,
   MAX_RANGE_END,
   NO_INDEX,
@@ -46,8 +48,8 @@ export const COMMIT_PLOT = {
     `${label} ${durationText(ms)}`,
     label,
   ],
-  beforeBar: (/** @type {string} */ label) => `${BEFORE_BAR[label] ?? label} ▸`,
-  afterBar: (/** @type {string} */ label) => `◂ ${AFTER_BAR[label] ?? label}`,
+  beforeBar: (/** @type {string} */ label) => LABEL_BEFORE({ words: BEFORE_BAR[label] ?? label }),
+  afterBar: (/** @type {string} */ label) => LABEL_AFTER({ words: AFTER_BAR[label] ?? label }),
   atLeast: (/** @type {number} */ index) => AT_LEAST({ index }),
   /** The commit indexes of some running servers. @param {number[]} indexes @returns {string} */
   range(indexes) {

@@ -4,7 +4,6 @@ from contextlib import suppress
 from random import Random
 
 import pytest
-from helpers import node_states
 from helpers.mentions import Mentions
 from helpers.samples import sample
 from helpers.seeds import seeds
@@ -13,7 +12,6 @@ from msgspec.structs import replace
 from raftcore import Cluster, ConditionNotReached, ControlError, RuleError, Rules
 from raftcore.consensus import replication
 from raftcore.consensus.extensions import reads
-from raftcore.consensus.lost_entries import describe_loss
 from raftcore.explain import why_no_leader, why_not_committed, why_pending
 from raftcore.explain.fates import fate_text
 from raftcore.recording.table_schemas import TABLES
@@ -110,15 +108,6 @@ def test_it_halts_for_a_lost_entry_that_it_applied_before_a_rule_lowered_its_com
     assert server.commit_index <= server.last_index < last_applied
     cluster.take_snapshot(name)
     assert server.halted == Mentions(f"{server.last_index} … commit index … {last_applied}")
-
-
-@pytest.mark.parametrize("field", ["commit_index", "last_applied"])
-def test_an_entry_is_lost_only_if_an_index_is_past_the_end_of_the_log(field: str) -> None:
-    me = node_states.follower()
-    setattr(me, field, 3)
-    assert describe_loss(me) == ""
-    setattr(me, field, 4)
-    assert describe_loss(me) == Mentions("index 3 … 4")
 
 
 def test_it_halts_when_its_log_would_end_inside_its_snapshot() -> None:

@@ -193,8 +193,11 @@ function* paintedBoxes(lab) {
     const { backgroundColor, borderTopColor, borderTopWidth } = getComputedStyle(node);
     const hasBorder = borderTopWidth !== "0px" && alphaOf(borderTopColor) > 0;
     if (!hasBorder && alphaOf(backgroundColor) === 0) continue;
-    const { box } = clip(node.getBoundingClientRect(), framesOf(node, known));
-    yield { node, box, layer: node.closest(OVERLAYS) };
+    // An element that wraps paints a box on each line, not its whole bounding box.
+    for (const rect of node.getClientRects()) {
+      const { box } = clip(rect, framesOf(node, known));
+      yield { node, box, layer: node.closest(OVERLAYS) };
+    }
   }
 }
 

@@ -99,3 +99,25 @@ def test_a_silent_page_counts_as_gone_only_after_the_callback(
     if page.subshell:
         page.control("delete_subshell_request", subshell_id=page.subshell)
     wait_until((tmp_path / "paused").exists)
+
+
+def test_a_click_acts_while_a_cell_runs(page: Page, tmp_path: Path) -> None:
+    pytest.importorskip("ipykernel", minversion="7")
+    bar = page.evaluate("bar.model_id", after=CELL)
+    page.subshell = page.control("create_subshell_request")["subshell_id"]
+    page.client.execute(
+        "pathlib.Path('started').touch()\n"
+        "while lab.cluster.servers['S1'].alive: time.sleep(0.05)\n"
+        "pathlib.Path('seen').touch()"
+    )
+    wait_until((tmp_path / "started").exists)
+    page.tell(bar, type="Crash", server="S1")
+    wait_until((tmp_path / "seen").exists)
+
+
+def test_a_click_that_names_an_unknown_subshell_is_not_lost(page: Page) -> None:
+    pytest.importorskip("ipykernel", minversion="7.4")
+    bar = page.evaluate("bar.model_id", after=CELL)
+    page.subshell = "of another kernel"
+    page.tell(bar, type="Crash", server="S1")
+    assert page.evaluate("lab.cluster.servers['S1'].alive") is False

@@ -7,6 +7,7 @@ export const SPLITTERS = {
 };
 
 export const LAB = {
+  waitingForCell: "Your click is waiting for the running cell. Let the cell end, or interrupt it.",
   kernelStopped: "The kernel stopped. Run the cell again for a new lab.",
   kernelSilent:
     "The kernel does not answer. The lab will continue when it does. Check your network. " +

@@ -55,11 +55,20 @@ def all_outputs() -> list[Closable]:
     return [output for _, outputs in list(_outputs.values()) for output in outputs]
 
 
+def call_before_cells(callback: Callable[[object], None]) -> None:
+    """Register a callback for the start of each cell, unless it is registered already."""
+    _register_once("pre_run_cell", callback)
+
+
 def call_after_cells(callback: Callable[[object], None]) -> None:
     """Register a callback for the result of each cell, unless it is registered already."""
+    _register_once("post_run_cell", callback)
+
+
+def _register_once(event: str, callback: Callable[[object], None]) -> None:
     shell = get_ipython()
-    if shell is not None and callback not in shell.events.callbacks["post_run_cell"]:
-        shell.events.register("post_run_cell", callback)
+    if shell is not None and callback not in shell.events.callbacks[event]:
+        shell.events.register(event, callback)
 
 
 def has_kernel() -> bool:
@@ -100,7 +109,7 @@ def _current_interact() -> str | None:
 
 
 def is_cell_running() -> bool:
-    """Whether the kernel runs code, and so reads no messages from the browser."""
+    """Whether the kernel is running a cell, even if another thread asks."""
     shell = get_ipython()
     return shell is not None and shell.displayhook.exec_result is not None
 

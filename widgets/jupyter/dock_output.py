@@ -14,6 +14,7 @@ from ipywidgets import HTML, DOMWidget
 
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import OptionalLayout, VBox, close_widgets
+from widgets.jupyter.browser_messages import handle_beside_cells
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.jupyter.updatable_output import UpdatableOutput
 
@@ -51,7 +52,7 @@ class DockOutput:
         advice = HTML(_advice()).add_class("rl-docked")
         probe = PaneProbe(pane=pane)
         probe.on_msg(self._on_status)
-        probe.comm.handle_msg = probe._handle_msg  # noqa: SLF001  skips IPython's hooks, as views do
+        handle_beside_cells(probe)
         self._parts = (probe, advice, advice.layout, advice.style)
         self._box = VBox([advice, probe])
         # A widget's `comm` changes when the widget closes.

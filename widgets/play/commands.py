@@ -26,6 +26,9 @@ from widgets.text.format import clip
 UiCommand: TypeAlias = Mapping[str, Any]
 """A command as the browser sends it."""
 
+WAITED_FOR_CELL = "waited_for_cell"
+"""The browser adds this key to any command that it knows will wait for a running cell."""
+
 
 class AddServer(Struct, frozen=True, tag=True):
     """Create one more server. If `voter` is true, it also joins the cluster."""
@@ -240,8 +243,9 @@ ACTION_TYPES = tuple(kind.__name__ for kind in get_args(Action))
 
 def parse_command(ui_command: UiCommand) -> ClusterCommand | PlayerCommand:
     """Validate what the browser sent, and convert it to a command. Raises ControlError."""
+    fields = {name: value for name, value in ui_command.items() if name != WAITED_FOR_CELL}
     try:
-        return convert(_with_times(ui_command), type=ClusterCommand | PlayerCommand)  # type: ignore[no-any-return]
+        return convert(_with_times(fields), type=ClusterCommand | PlayerCommand)  # type: ignore[no-any-return]
     except (ValidationError, UnicodeError) as error:  # JSON text may have half of a surrogate pair
         raise ControlError(
             f"{short_repr(dict(ui_command))} is not a command of the lab: {clip(str(error), 150)}"

@@ -21,6 +21,7 @@ from widgets.play.branch import Branch, GestureActions
 from widgets.play.commands import ClusterCommand, describe_command
 from widgets.play.frame import ForkProgress
 from widgets.play.frame_source import RunMoment
+from widgets.play.running_cell import require_no_running_cell
 
 FORK_SLICE_S = 0.05
 """Real time that a fork may take in one tick of the player."""
@@ -175,13 +176,15 @@ class Forks:
     def advance(self, lock: RLock, add: Callable[[ForkBuilder], None]) -> None:
         """Replay some more of the fork's past, without holding the player's `lock`.
 
-        When the fork is complete, `add` is called under the lock. Raises what a rule raises.
+        When the fork is complete, `add` is called under the lock. Raises what a rule raises, and
+        ControlError if a cell has started since the click that began the fork.
         """
         builder = self.builder
         if builder is None:
             return
         try:
             is_complete = builder.advance(FORK_SLICE_S)
+            require_no_running_cell()
         except Exception:
             with lock:
                 self._finish(builder)

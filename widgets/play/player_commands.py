@@ -16,6 +16,8 @@ from widgets.play import commands, share
 from widgets.play.failure_moment import opening_ms
 from widgets.play.frame import ClipboardText
 from widgets.play.player import Player
+from widgets.play.playhead import Playhead
+from widgets.play.running_cell import require_no_running_cell
 from widgets.play.speed import DEFAULT_SPEED
 from widgets.play.story_steps import StoryProgress
 from widgets.text.error_text import violation_text
@@ -48,7 +50,25 @@ def _dispatch(player: Player, ui_command: commands.UiCommand, compared: bool) ->
     elif isinstance(command, commands.ClusterCommand):
         player.execute(command, source)
     else:
+        if _switches_run(player.playhead, command):
+            require_no_running_cell(ui_command)
         PLAYER_HANDLERS[type(command)](player, command)
+
+
+def _switches_run(playhead: Playhead, command: commands.PlayerCommand) -> bool:
+    """Whether this command would select another run."""
+    selected_branch = playhead.main.branch
+    match command:
+        case commands.ForkRun() | commands.Undo() | commands.OpenRecipe() | commands.LeaveStory():
+            return True
+        case commands.SelectRun(run=number):
+            return number != selected_branch.number
+        case commands.DeleteRun(run=number):
+            return any(branch.number == number for branch in selected_branch.ancestry)
+        case commands.GoToStep():
+            return selected_branch is not playhead.branches[0]
+        case _:
+            return False
 
 
 def copy_run(player: Player, text_format: str, caption: str) -> None:

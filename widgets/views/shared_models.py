@@ -11,10 +11,11 @@ from collections.abc import Callable
 from typing import Any
 
 from anywidget import AnyWidget
-from traitlets import Int
+from traitlets import Bool, Int
 
 from widgets.assets import read_assets
 from widgets.jupyter import busy_kernel, cell_outputs
+from widgets.jupyter.browser_messages import handle_beside_cells, is_in_subshell
 from widgets.jupyter.updatable_output import refresh_output
 from widgets.views.presence import can_hear_pages, presence
 
@@ -35,17 +36,23 @@ class Heartbeat(AnyWidget):
     Attributes:
         second: Changes once a second while a view is open.
         roll_call: Each page answers when this changes.
+        is_cell_running: Whether the kernel is running a cell.
+        has_subshell: Whether the page's messages are known to arrive even while a cell runs.
     """
 
     _esm = read_assets("js/dist/heartbeat.js")
     _css = read_assets("js/runtime.css", "js/layout.css", "js/front_ends.css")
     second = Int(0).tag(sync=True)
     roll_call = Int(0).tag(sync=True)
+    is_cell_running = Bool(default_value=False).tag(sync=True)
+    has_subshell = Bool(default_value=False).tag(sync=True)
 
     def __init__(self) -> None:
-        super().__init__()
+        super().__init__(is_cell_running=cell_outputs.is_cell_running())
         self.on_msg(self._on_answer)
-        self.comm.handle_msg = self._handle_msg  # This skips IPython's hooks, as views do.
+        handle_beside_cells(self)
+        cell_outputs.call_before_cells(_announce_start_of_cell)
+        cell_outputs.call_after_cells(_announce_end_of_cell)
         busy_kernel.watch_current_loop()  # A callback may block it before any page has answered.
 
     def beat(self) -> None:
@@ -61,6 +68,7 @@ class Heartbeat(AnyWidget):
 
     def _on_answer(self, _widget: object, content: dict[str, Any], _buffers: object) -> None:
         presence.hear(cell_outputs.current_page())
+        self.has_subshell = is_in_subshell()
         # The answer names the updatable outputs that the page shows, and which version it has of
         # each.
         for output in content["outputs"]:
@@ -75,6 +83,16 @@ def heartbeat() -> Heartbeat:
     if not _is_open(Heartbeat):
         _models[Heartbeat] = Heartbeat()
     return _models[Heartbeat]
+
+
+def _announce_start_of_cell(_info: object) -> None:
+    if _is_open(Heartbeat):
+        heartbeat().is_cell_running = True
+
+
+def _announce_end_of_cell(_result: object) -> None:
+    if _is_open(Heartbeat):
+        heartbeat().is_cell_running = False
 
 
 def view_code(widget_class: type[AnyWidget], script: Callable[[], str]) -> AnyWidget:

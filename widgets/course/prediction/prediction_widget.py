@@ -24,6 +24,7 @@ from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.frame_source import without_fates
 from widgets.play.player import LIFECYCLE_LOCK, players_showing
+from widgets.play.running_cell import require_no_running_cell
 from widgets.views.kernel_heartbeat import KernelHeartbeat
 from widgets.views.lab_svg import moment_svg
 from widgets.views.log.log_grid import LogGrid
@@ -95,6 +96,7 @@ class PredictionWidget(Unsendable, VBox):
                     self._hide_fates_until_answered()
                     save_answer(self._file, self.prediction, self._cell or "")
                 case {"type": "ShowContinuation"}:
+                    require_no_running_cell(command)
                     self.show_continuation()
                 case {"type": "AskAgain"} if self.prediction.seed is not None:
                     self.ask(

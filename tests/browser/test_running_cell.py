@@ -1,0 +1,207 @@
+"""Clicks while a cell runs: they act at once, or the lab says that they wait."""
+
+import random
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+from playwright.sync_api import Locator, Page, expect
+
+from browser.jupyter_server import Jupyter
+from browser.lab_page import LIMIT_MS, button, opened, printed, server, submit
+from browser.notebook_page import ERRORS, NOTEBOOK, run_cell
+
+LAB = """
+import os, time
+from raftcore import Cluster, UnknownOutcomeError, diff
+from widgets import Lab
+cluster = Cluster(size=5, seed=7)
+cluster.client().set("city", "Oslo")
+lab = Lab(cluster).dock()
+"""
+WORK = {
+    "sleeps": "while not os.path.exists('stop'): time.sleep(0.1)",
+    "computes": "while not os.path.exists('stop'): sum(n * n for n in range(10_000))",
+    "writes": "while not os.path.exists('stop'): cluster.client().set('k', 1); time.sleep(0.02)",
+    "waits": "cluster.run_until(lambda: os.path.exists('stop'), limit_ms=1e9)",
+}
+WRITE_NEW_KEYS = """
+acknowledged = {}
+hook_calls = []
+count_call = lambda: hook_calls.append(1)
+get_ipython().events.register("post_execute", count_call)
+while not os.path.exists("stop"):
+    key = f"order:{len(acknowledged)}"
+    try:
+        cluster.client("C2").set(key, len(acknowledged))
+        acknowledged[key] = len(acknowledged)
+    except UnknownOutcomeError:
+        pass
+    time.sleep(0.05)
+get_ipython().events.unregister("post_execute", count_call)
+"""
+REPLAY = """
+def replay_difference():
+    lab.pause()
+    replay = Cluster.from_scenario(cluster.scenario)
+    replay.run_to(cluster.now_ms)
+    return diff(cluster, replay)
+
+def lost_keys():
+    return [key for key, value in acknowledged.items() if cluster.client().get(key) != value]
+"""
+PLAY_OR_PAUSE = "[data-do=play], [data-do=pause]"
+SET_SOURCE = f"(code) => {NOTEBOOK}.content.widgets.at(-1).model.sharedModel.setSource(code)"
+USE_SUBSHELLS = f"""(choice) => {{
+    {NOTEBOOK}.sessionContext.session.kernel.commsOverSubshells = choice;
+}}"""
+COUNT_NOTICES = """() => {
+    window.noticeCount = 0;
+    new MutationObserver(() => {
+        if (document.querySelector(".rl-waiting")) window.noticeCount += 1;
+    }).observe(document.querySelector(".rl-lab"), { subtree: true, childList: true });
+}"""
+
+
+@contextmanager
+def running(page: Page, jupyter: Jupyter, code: str) -> Iterator[None]:
+    """Runs the code in the last cell. It must end once the file `stop` exists."""
+    stop = jupyter.folder / "stop"
+    stop.unlink(missing_ok=True)
+    page.evaluate(SET_SOURCE, f"print('started', flush=True)\n{code}")
+    run_cell(page, "started")
+    cell = page.locator(".jp-CodeCell", has_text="started")
+    try:
+        cell.locator(".jp-OutputArea-output", has_text="started").wait_for(timeout=LIMIT_MS)
+        yield
+        expect(cell.locator(".jp-InputPrompt")).to_have_text("[*]:")
+    finally:
+        stop.touch()
+    expect(cell.locator(".jp-InputPrompt")).not_to_have_text("[*]:", timeout=LIMIT_MS)
+    assert page.evaluate(ERRORS) == []
+
+
+@pytest.fixture
+def without_subshells(notebook: Page) -> Iterator[Page]:
+    """JupyterLab then stands for older kernels and other editors.
+
+    The pages of all tests share a heartbeat, which keeps its subshell, so this makes a new one.
+    """
+    new_heartbeat = "from widgets.views.shared_models import heartbeat\nheartbeat().close()"
+    notebook.evaluate(USE_SUBSHELLS, "disabled")
+    yield opened(notebook, new_heartbeat, LAB, "")
+    notebook.evaluate(USE_SUBSHELLS, "perCommTarget")
+    opened(notebook, new_heartbeat, LAB)
+
+
+def choose(page: Page, menu: str, item: str) -> None:
+    button(page, menu).click()
+    page.locator(".rl-lab").get_by_text(item).first.click()
+
+
+def crashed_servers(page: Page) -> Locator:
+    return page.locator(".rl-ring [data-server][aria-label*=crashed]")
+
+
+@pytest.mark.parametrize("work", WORK)
+def test_a_crash_shows_before_the_cell_ends_and_the_scenario_repeats_it(
+    notebook: Page, jupyter: Jupyter, work: str
+):
+    opened(notebook, LAB, REPLAY, "")
+    with running(notebook, jupyter, WORK[work]):
+        choose(notebook, "crash-menu", "Crash the leader")
+        crashed_servers(notebook).wait_for(timeout=LIMIT_MS)
+    assert printed(notebook, "replay_difference()") == "None"
+
+
+def test_a_click_acts_during_the_cell_that_has_opened_the_lab(notebook: Page, jupyter: Jupyter):
+    opened(notebook, LAB, "")
+    with running(notebook, jupyter, LAB.replace("size=5", "size=7") + WORK["writes"]):
+        server(notebook, "S7").wait_for(timeout=LIMIT_MS)
+        choose(notebook, "crash-menu", "Crash the leader")
+        crashed_servers(notebook).wait_for(timeout=LIMIT_MS)
+
+
+def test_random_clicks_lose_no_acknowledged_write(notebook: Page, jupyter: Jupyter):
+    opened(notebook, LAB, REPLAY, "")
+    lab = notebook.locator(".rl-lab")
+
+    def refused(name: str) -> None:
+        button(notebook, name).dispatch_event("click")  # Fork is in a menu
+        expect(lab.locator(".rl-notice")).to_contain_text("cell", timeout=LIMIT_MS)
+        button(notebook, "dismiss").click()
+
+    def look_at_the_past() -> None:
+        lab.get_by_role("slider").first.press("Home")
+        button(notebook, "now").click(timeout=LIMIT_MS)
+
+    def crash_and_restart() -> None:
+        server(notebook, "S3").dispatch_event("click")
+        button(notebook, "crash").click()
+        crashed_servers(notebook).wait_for(timeout=LIMIT_MS)
+        choose(notebook, "crash-menu", "Restart S3")
+        crashed_servers(notebook).wait_for(state="detached", timeout=LIMIT_MS)
+
+    def partition_and_heal() -> None:
+        choose(notebook, "partition-menu", "Leader in the minority")
+        button(notebook, "heal-all").click(timeout=LIMIT_MS)
+
+    clicks = 3 * [
+        lambda: refused("undo"),
+        lambda: refused("fork"),
+        lambda: submit(notebook, "color", "green"),
+        lambda: lab.locator(PLAY_OR_PAUSE).click(),
+        look_at_the_past,
+        crash_and_restart,
+        partition_and_heal,
+    ]
+    random.Random(1).shuffle(clicks)
+    with running(notebook, jupyter, WRITE_NEW_KEYS):
+        for click in clicks:
+            click()
+    # From that hook, matplotlib closes the figure that a cell is drawing.
+    facts = "bool(acknowledged), len(lab.runs), hook_calls, replay_difference(), lost_keys()"
+    assert printed(notebook, facts) == "True 1 [] None []"
+
+
+def test_the_lab_says_that_a_click_waits_until_it_has_acted(
+    without_subshells: Page, jupyter: Jupyter
+):
+    page = without_subshells
+    notice = page.locator(".rl-lab [role=status]:visible", has_text="waiting for the running cell")
+    with running(page, jupyter, WORK["sleeps"]):
+        page.set_viewport_size({"width": 1300, "height": 700})  # the views report their sizes
+        page.wait_for_timeout(1_500)
+        expect(notice).to_have_count(0)
+        choose(page, "crash-menu", "Crash the leader")
+        page.locator(PLAY_OR_PAUSE).click()
+        notice.wait_for(timeout=LIMIT_MS)
+        expect(crashed_servers(page)).to_have_count(0)
+    crashed_servers(page).wait_for(timeout=LIMIT_MS)
+    notice.wait_for(state="detached", timeout=LIMIT_MS)
+
+
+def test_an_undo_that_has_waited_takes_back_no_write_of_the_cell(
+    without_subshells: Page, jupyter: Jupyter
+):
+    page = without_subshells
+    with running(page, jupyter, WORK["writes"]):
+        button(page, "undo").click()
+    expect(page.locator(".rl-lab .rl-notice")).to_contain_text("cell", timeout=LIMIT_MS)
+    assert printed(page, "len(lab.runs)") == "1"
+
+
+def test_a_browser_that_stalls_after_a_click_shows_no_notice(notebook: Page, jupyter: Jupyter):
+    opened(notebook, LAB, "")
+    notebook.evaluate(COUNT_NOTICES)
+    with running(notebook, jupyter, WORK["sleeps"]):
+        server(notebook, "S3").click()
+        button(notebook, "crash").evaluate(
+            """(button) => {
+                button.click();
+                const end = performance.now() + 2000;
+                while (performance.now() < end);
+            }"""
+        )
+        crashed_servers(notebook).wait_for(timeout=LIMIT_MS)
+    assert notebook.evaluate("window.noticeCount") == 0

@@ -1,0 +1,131 @@
+"""While a cell runs, no click points the user's cluster at another run."""
+
+from pathlib import Path
+from typing import get_args
+
+import pytest
+from helpers.mentions import Mentions
+
+from raftcore import Cluster
+from raftcore.course import QUESTIONS
+from raftcore.trace.handle import fixed_run
+from widgets import Lab, Step, Story
+from widgets.course import Challenge, predict
+from widgets.jupyter import cell_outputs
+from widgets.play import player as player_module
+from widgets.play.commands import PlayerCommand, UiCommand
+from widgets.play.pacer import start_pacer
+from widgets.play.player_commands import handle_command
+
+ARGUMENTS = {
+    "SetSpeed": [{"speed": 1}],
+    "GoToTime": [{"at_ms": 100}],
+    "GoToEvent": [{"position": 3}],
+    "CopyRun": [{"what": "code"}],
+    "SelectRun": [{"run": 1}, {"run": 2}, {"run": 3}],
+    "DeleteRun": [{"run": 2}, {"run": 3}],
+    "OpenRecipe": [{"name": "Figure 8"}],
+    "GoToStep": [{"index": 0, "play": False}],
+    "AskAboutEntry": [{"server": "S1", "index": 1}],
+    "AskAboutEvent": [{"position": 3}],
+    "AskAboutClient": [{"client": "C1"}],
+}
+CLICKS = [
+    {"type": kind.__name__, **arguments}
+    for kind in get_args(PlayerCommand)
+    for arguments in ARGUMENTS.get(kind.__name__, [{}])
+]
+REFUSAL = Mentions("another run … cell is running")
+
+
+@pytest.fixture(autouse=True)
+def _the_test_makes_the_ticks(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(player_module, "start_pacer", lambda _: start_pacer(lambda _: None))
+
+
+def start_cell(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(cell_outputs, "is_cell_running", lambda: True)
+
+
+def switches_run(lab: Lab, click: UiCommand) -> bool:
+    run_before = fixed_run(lab.cluster)
+    handle_command(lab._player, click)
+    while lab._player._forks.builder:
+        lab._player.tick(woken=False)
+    return fixed_run(lab.cluster) is not run_before
+
+
+def lab_with_three_runs(selected_run: int) -> Lab:
+    """Run 1 is a story, and runs 2 and 3 are its forks."""
+    cluster = Cluster(size=3)
+    cluster.client().set("city", "Oslo")
+    lab = Story("A write", cluster, [Step(cluster.now_ms, "It is done.")]).lab()
+    lab.shown_ms = cluster.now_ms
+    for next_run in (1, selected_run):
+        assert switches_run(lab, {"type": "ForkRun"})
+        handle_command(lab._player, {"type": "SelectRun", "run": next_run})
+    return lab
+
+
+@pytest.mark.parametrize("selected_run", [1, 2])
+@pytest.mark.parametrize("click", CLICKS, ids=str)
+def test_exactly_the_clicks_that_would_switch_the_run_are_refused(
+    click: UiCommand, selected_run: int, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+):
+    monkeypatch.chdir(tmp_path)  # for SaveRun
+    with lab_with_three_runs(selected_run) as lab:
+        would_switch = switches_run(lab, click)
+
+    with lab_with_three_runs(selected_run) as lab:
+        assert not switches_run(lab, {**click, "waited_for_cell": True})
+        assert (lab.notice == REFUSAL) == would_switch
+
+    with lab_with_three_runs(selected_run) as lab:
+        start_cell(monkeypatch)
+        assert not switches_run(lab, click)
+        assert (lab.notice == REFUSAL) == would_switch
+
+
+@pytest.mark.parametrize("click", ["ForkRun", "Undo"])
+def test_a_fork_is_given_up_if_a_cell_starts_before_it_is_complete(
+    click: str, monkeypatch: pytest.MonkeyPatch
+):
+    cluster = Cluster(size=3)
+    cluster.client().set("city", "Oslo")
+    with Lab(cluster, playing=False) as lab:
+        handle_command(lab._player, {"type": click})
+        start_cell(monkeypatch)
+        cluster.client().set("color", "green")
+        lab._player.tick(woken=False)
+        assert (lab.notice, len(lab.runs)) == (REFUSAL, 1)
+    assert cluster.client().get("color") == "green"
+
+
+def test_an_action_that_has_waited_is_taken_and_the_cell_can_undo_it(
+    monkeypatch: pytest.MonkeyPatch,
+):
+    cluster = Cluster(size=3)
+    with Lab(cluster, playing=False) as lab:
+        handle_command(lab._player, {"type": "Crash", "server": "S1", "waited_for_cell": True})
+        assert not cluster.servers["S1"].alive
+        start_cell(monkeypatch)
+        lab.undo()
+        assert cluster.servers["S1"].alive
+
+
+def test_a_challenge_does_not_start_again(monkeypatch: pytest.MonkeyPatch):
+    with Challenge("Fast failover") as lab:
+        start_cell(monkeypatch)
+        lab._panel._on_message(None, {"type": "RestartChallenge"}, [])
+        assert (lab.notice, len(lab.runs)) == (REFUSAL, 1)
+
+
+def test_a_prediction_does_not_switch_to_its_continuation(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+):
+    monkeypatch.chdir(tmp_path)
+    widget = predict(next(iter(QUESTIONS)))
+    start_cell(monkeypatch)
+    widget._view._on_message(None, {"type": "ShowContinuation"}, [])
+    assert widget._view.notice == REFUSAL
+    widget.close()

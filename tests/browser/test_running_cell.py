@@ -68,11 +68,11 @@ def running(page: Page, jupyter: Jupyter, code: str) -> Iterator[None]:
     """Runs the code in the last cell. It must end once the file `stop` exists."""
     stop = jupyter.folder / "stop"
     stop.unlink(missing_ok=True)
-    page.evaluate(SET_SOURCE, f"print('started', flush=True)\n{code}")
-    run_cell(page, "started")
-    cell = page.locator(".jp-CodeCell", has_text="started")
+    page.evaluate(SET_SOURCE, f"print('cell-began', flush=True)\n{code}")
+    run_cell(page, "cell-began")
+    cell = page.locator(".jp-CodeCell", has_text="cell-began")
     try:
-        cell.locator(".jp-OutputArea-output", has_text="started").wait_for(timeout=LIMIT_MS)
+        cell.locator(".jp-OutputArea-output", has_text="cell-began").wait_for(timeout=LIMIT_MS)
         yield
         expect(cell.locator(".jp-InputPrompt")).to_have_text("[*]:")
     finally:
@@ -205,3 +205,12 @@ def test_a_browser_that_stalls_after_a_click_shows_no_notice(notebook: Page, jup
         )
         crashed_servers(notebook).wait_for(timeout=LIMIT_MS)
     assert notebook.evaluate("window.noticeCount") == 0
+
+
+def test_a_story_says_why_a_click_waits_or_is_refused(without_subshells: Page, jupyter: Jupyter):
+    story = "from widgets import Step, Story\nStory('A write', cluster, [Step(300, 'Done.')]).lab()"
+    page = opened(without_subshells, LAB.replace("lab = Lab(cluster).dock()", story), "")
+    with running(page, jupyter, WORK["sleeps"]):
+        button(page, "story-leave").click()
+        page.locator(".rl-waiting").wait_for(timeout=LIMIT_MS)
+    page.locator(".rl-notice", has_text="cell").wait_for(timeout=LIMIT_MS)

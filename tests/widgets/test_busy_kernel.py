@@ -121,3 +121,13 @@ def test_a_click_that_names_an_unknown_subshell_is_not_lost(page: Page) -> None:
     page.subshell = "of another kernel"
     page.tell(bar, type="Crash", server="S1")
     assert page.evaluate("lab.cluster.servers['S1'].alive") is False
+
+
+def test_the_heartbeat_says_whether_messages_arrive_in_a_subshell(page: Page) -> None:
+    pytest.importorskip("ipykernel", minversion="7")
+    heartbeat = page.evaluate("heartbeat().model_id", after=CELL)
+    page.tell(heartbeat, type="ConfirmPresence", outputs=[])
+    assert page.evaluate("heartbeat().has_subshell") is False
+    page.subshell = page.control("create_subshell_request")["subshell_id"]
+    page.tell(heartbeat, type="ConfirmPresence", outputs=[])
+    wait_until(lambda: page.evaluate("heartbeat().has_subshell"))

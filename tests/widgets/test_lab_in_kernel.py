@@ -111,6 +111,7 @@ def test_a_kernel_knows_whether_a_cell_runs(execute: Execute) -> None:
         "cell",
     )
     execute("assert said == [True]", "other")
+    execute("get_ipython().run_cell('1'); assert is_cell_running()", "after a nested cell")
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ import { LAB } from "./texts.js";
 /** A shorter wait gets no notice. */
 const NOTICE_DELAY_MS = 700;
 
-/** The commands that views also send without a click. */
+/** Views also send these without a click, so they get no notice, even after a user's scroll. */
 const AUTOMATIC = ["HoldIntroduction", "ResizePlot", "ResizeWindow", "ScrollLog", "ShowKeys"];
 
 /**
@@ -37,7 +37,7 @@ function makeNotice(root, heartbeat) {
   return {
     // The check repeats, because the news that a cell has started can arrive after the click.
     startWaiting: () => {
-      timer ||= setInterval(showIfBlocked, NOTICE_DELAY_MS);
+      timer ||= window.setInterval(showIfBlocked, NOTICE_DELAY_MS);
     },
     stopWaiting: () => {
       clearInterval(timer);

@@ -5,6 +5,7 @@ Other front ends send them to the main shell, where they wait until the cell has
 """
 
 import threading
+from typing import Any
 
 from IPython.core.getipython import get_ipython
 from ipywidgets import Widget
@@ -30,5 +31,6 @@ def _choose_shell(_data: object, subshell_id: str | None) -> str | None:
 
     JupyterLab 4.4.0 can name a subshell of another kernel, and ipykernel would drop that message.
     """
-    subshell_ids = get_ipython().kernel.shell_channel_thread.manager.list_subshell()
+    shell: Any = get_ipython()
+    subshell_ids = shell.kernel.shell_channel_thread.manager.list_subshell()
     return subshell_id if subshell_id in subshell_ids else None

@@ -111,7 +111,14 @@ def _current_interact() -> str | None:
 def is_cell_running() -> bool:
     """Whether the kernel is running a cell, even if another thread asks."""
     shell = get_ipython()
-    return shell is not None and shell.displayhook.exec_result is not None
+    # This counts nested cells too, such as those of `%run`.
+    return shell is not None and shell.display_trap._nested_level > 0  # noqa: SLF001
+
+
+def execution_count() -> int:
+    """A number that grows with each cell that runs."""
+    shell = get_ipython()
+    return 0 if shell is None else int(shell.execution_count)
 
 
 def current_page() -> str | None:

@@ -17,11 +17,12 @@ from raftcore.cluster.fork_point import has_same_past
 from raftcore.cluster.shared_run import changed_run_warning
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
+from widgets.jupyter import cell_outputs
 from widgets.play.branch import Branch, GestureActions
 from widgets.play.commands import ClusterCommand, describe_command
 from widgets.play.frame import ForkProgress
 from widgets.play.frame_source import RunMoment
-from widgets.play.running_cell import require_no_running_cell
+from widgets.play.running_cell import require_no_cell_since
 
 FORK_SLICE_S = 0.05
 """Real time that a fork may take in one tick of the player."""
@@ -63,6 +64,7 @@ class ForkBuilder:
         cluster: The fork. It starts at a savepoint, and is complete once `advance` returns True.
         pending_action: The command to execute in the complete fork, if any.
         undone: For an Undo, the gesture that the fork leaves out.
+        execution_count: The kernel's count of cells when the fork was begun.
     """
 
     def __init__(
@@ -76,6 +78,7 @@ class ForkBuilder:
         self.at_ms = at_ms
         self.pending_action = pending_action
         self.undone = undone
+        self.execution_count = cell_outputs.execution_count()
         omitted_positions = undone.positions if undone else ()
         self.cluster = origin.adapter.begin_fork(at_ms, omitted_positions)
 
@@ -184,7 +187,7 @@ class Forks:
             return
         try:
             is_complete = builder.advance(FORK_SLICE_S)
-            require_no_running_cell()
+            require_no_cell_since(builder.execution_count)
         except Exception:
             with lock:
                 self._finish(builder)

@@ -48,6 +48,8 @@ def _dispatch(player: Player, ui_command: commands.UiCommand, compared: bool) ->
     if isinstance(command, commands.Question):
         player.ask(command, source)
     elif isinstance(command, commands.ClusterCommand):
+        if not player.playhead.accepts_actions(source):  # It would need a fork.
+            require_no_running_cell(ui_command)
         player.execute(command, source)
     else:
         if _switches_run(player.playhead, command):

@@ -9,13 +9,18 @@ from widgets.jupyter import cell_outputs
 from widgets.play.commands import WAITED_FOR_CELL, UiCommand
 
 NO_SWITCH_DURING_CELL = (
-    "the lab does not switch to another run while a cell is running, because the cell's writes "
-    "could be left behind; try again when the cell has ended"
+    "this click was refused because a cell was running: it would have switched to another run, "
+    "and left that cell's writes behind"
 )
 
 
-def require_no_running_cell(click: UiCommand | None = None) -> None:
+def require_no_running_cell(click: UiCommand) -> None:
     """Raise ControlError if a cell is running, or if this click had to wait for one."""
-    has_waited = click is not None and WAITED_FOR_CELL in click
-    if has_waited or cell_outputs.is_cell_running():
+    if WAITED_FOR_CELL in click or cell_outputs.is_cell_running():
+        raise ControlError(NO_SWITCH_DURING_CELL)
+
+
+def require_no_cell_since(execution_count: int) -> None:
+    """Raise ControlError if a cell has started since `cell_outputs.execution_count` gave this."""
+    if cell_outputs.is_cell_running() or cell_outputs.execution_count() != execution_count:
         raise ControlError(NO_SWITCH_DURING_CELL)

@@ -63,6 +63,8 @@ class Heartbeat(AnyWidget):
         if presence.is_deserted:
             return
         self.second = second
+        # JupyterLite does not announce the end of a cell that uses `await`.
+        self.is_cell_running = cell_outputs.is_cell_running()
         if can_hear_pages():
             self.roll_call = second // ROLL_CALL_INTERVAL_S
 
@@ -92,7 +94,7 @@ def _announce_start_of_cell(_info: object) -> None:
 
 def _announce_end_of_cell(_result: object) -> None:
     if _is_open(Heartbeat):
-        heartbeat().is_cell_running = False
+        heartbeat().is_cell_running = cell_outputs.is_cell_running()  # It may have been nested.
 
 
 def view_code(widget_class: type[AnyWidget], script: Callable[[], str]) -> AnyWidget:

@@ -7,7 +7,6 @@ import pytest
 from helpers.mentions import Mentions
 
 from raftcore import Cluster
-from raftcore.course import QUESTIONS
 from raftcore.trace.handle import fixed_run
 from widgets import Lab, Step, Story
 from widgets.course import Challenge, predict
@@ -16,6 +15,7 @@ from widgets.play import player as player_module
 from widgets.play.commands import PlayerCommand, UiCommand
 from widgets.play.pacer import start_pacer
 from widgets.play.player_commands import handle_command
+from widgets.views.shared_models import heartbeat
 
 ARGUMENTS = {
     "SetSpeed": [{"speed": 1}],
@@ -35,7 +35,7 @@ CLICKS = [
     for kind in get_args(PlayerCommand)
     for arguments in ARGUMENTS.get(kind.__name__, [{}])
 ]
-REFUSAL = Mentions("another run … cell is running")
+REFUSAL = Mentions("cell was running … another run")
 
 
 @pytest.fixture(autouse=True)
@@ -45,6 +45,11 @@ def _the_test_makes_the_ticks(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def start_cell(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cell_outputs, "is_cell_running", lambda: True)
+
+
+def finish_cell(monkeypatch: pytest.MonkeyPatch) -> None:
+    count = cell_outputs.execution_count()
+    monkeypatch.setattr(cell_outputs, "execution_count", lambda: count + 1)
 
 
 def switches_run(lab: Lab, click: UiCommand) -> bool:
@@ -86,15 +91,16 @@ def test_exactly_the_clicks_that_would_switch_the_run_are_refused(
         assert (lab.notice == REFUSAL) == would_switch
 
 
+@pytest.mark.parametrize("begin_cell", [start_cell, finish_cell])
 @pytest.mark.parametrize("click", ["ForkRun", "Undo"])
 def test_a_fork_is_given_up_if_a_cell_starts_before_it_is_complete(
-    click: str, monkeypatch: pytest.MonkeyPatch
+    click: str, begin_cell, monkeypatch: pytest.MonkeyPatch
 ):
     cluster = Cluster(size=3)
     cluster.client().set("city", "Oslo")
     with Lab(cluster, playing=False) as lab:
         handle_command(lab._player, {"type": click})
-        start_cell(monkeypatch)
+        begin_cell(monkeypatch)
         cluster.client().set("color", "green")
         lab._player.tick(woken=False)
         assert (lab.notice, len(lab.runs)) == (REFUSAL, 1)
@@ -124,8 +130,27 @@ def test_a_prediction_does_not_switch_to_its_continuation(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ):
     monkeypatch.chdir(tmp_path)
-    widget = predict(next(iter(QUESTIONS)))
-    start_cell(monkeypatch)
-    widget._view._on_message(None, {"type": "ShowContinuation"}, [])
-    assert widget._view.notice == REFUSAL
-    widget.close()
+    cluster = Cluster(size=3)
+    cluster.crash(cluster.run_until_elected())
+    with Lab(cluster, playing=False) as lab:
+        widget = predict("Who can win the election?", cluster)
+        start_cell(monkeypatch)
+        widget._view._on_message(None, {"type": "ShowContinuation"}, [])
+        assert (widget._view.notice, len(lab.runs)) == (REFUSAL, 1)
+        widget.close()
+
+
+def test_an_action_in_the_past_is_refused_instead_of_offering_a_fork(
+    monkeypatch: pytest.MonkeyPatch,
+):
+    with lab_with_three_runs(1) as lab:
+        lab.shown_ms = 10
+        start_cell(monkeypatch)
+        handle_command(lab._player, {"type": "Crash", "server": "S1"})
+        assert (lab.notice, lab._player.fork_prompt) == (REFUSAL, "")
+
+
+def test_a_heartbeat_reports_the_end_of_a_cell_that_jupyterlite_has_not_announced():
+    heartbeat().is_cell_running = True
+    heartbeat().beat()
+    assert not heartbeat().is_cell_running

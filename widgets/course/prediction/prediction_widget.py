@@ -96,7 +96,8 @@ class PredictionWidget(Unsendable, VBox):
                     self._hide_fates_until_answered()
                     save_answer(self._file, self.prediction, self._cell or "")
                 case {"type": "ShowContinuation"}:
-                    require_no_running_cell(command)
+                    if self._lab_for_continuation():
+                        require_no_running_cell(command)
                     self.show_continuation()
                 case {"type": "AskAgain"} if self.prediction.seed is not None:
                     self.ask(
@@ -106,16 +107,16 @@ class PredictionWidget(Unsendable, VBox):
             self._view.notice = str(error)
         self._view.update_state()
 
-    def show_continuation(self) -> None:
-        """Play how the run continues.
-
-        This uses the lab that shows the run, or else the docked lab unless that is a challenge, or
-        else a lab below the question.
-        """
+    def _lab_for_continuation(self) -> Lab | None:
+        """The lab with this run, or else the docked one unless it is a challenge, or our own."""
         docked_widget = None if isinstance(dock_pane.shown, Challenge) else dock_pane.shown
         candidates = (_lab_showing(self.prediction.cluster), docked_widget, self._lab)
         labs = (candidate for candidate in candidates if isinstance(candidate, Lab))
-        lab = next((lab for lab in labs if lab.may_be_visible), None)
+        return next((lab for lab in labs if lab.may_be_visible), None)
+
+    def show_continuation(self) -> None:
+        """Play how the run continues, in an open lab or else in a new one below the question."""
+        lab = self._lab_for_continuation()
         continuation = separate_cluster(self.prediction.run)
         if lab is None:
             lab = Lab(continuation, playing=False)

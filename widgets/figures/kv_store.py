@@ -19,7 +19,7 @@ from widgets.play.frame import Frame
 from widgets.view_data.choices import chosen_keys
 from widgets.view_data.shapes import Picture, Space
 from widgets.views.stores.store_columns import WritePace
-from widgets.views.stores.store_picture import StorePictureLayout
+from widgets.views.stores.store_picture import Layout, StorePictureLayout
 from widgets.views.stores.stores import StoreKeys
 
 # The number of lines of text that the panel has room for.
@@ -70,7 +70,7 @@ class Stores(ShapesPanel):
         self._visible_keys: list[str] = []
         self._pace = WritePace()
         self._speed = 0.0
-        self._is_stacked = False
+        self._layout: Layout | None = None
 
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
         self._speed = frame.lab.speed if frame.lab.playing else 0.0
@@ -80,11 +80,14 @@ class Stores(ShapesPanel):
         self._stores.follow(view)
         self._pace.follow(view, self._stores)
         is_busy = self._speed > self._pace.readable_speed
-        was_stacked = self._is_stacked and self._speed > 0
         layout = StorePictureLayout(
-            self._stores, space, self._requested_keys, is_busy=is_busy, was_stacked=was_stacked
+            self._stores,
+            space,
+            self._requested_keys,
+            is_busy=is_busy,
+            previous_layout=self._layout if self._speed > 0 else None,
         )
-        self._is_stacked = layout.is_stacked
+        self._layout = layout.layout
         self._visible_keys = layout.keys
         return layout.picture
 

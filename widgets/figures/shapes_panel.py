@@ -148,7 +148,7 @@ def _texts(texts: list[Text]) -> PlotlyTrace:
 
 
 def _markup(text: Text) -> str:
-    markup = plain(text.words)
-    if text.strong:
-        markup += f"<b>{plain(text.strong)}</b>"
+    markup = "".join(
+        f"<b>{plain(part)}</b>" if is_bold else plain(part) for part, is_bold in text.parts
+    )
     return f"<s>{markup}</s>" if text.is_struck else markup

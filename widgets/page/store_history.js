@@ -66,7 +66,8 @@ export class StoreHistory {
       differing: differing.length,
       top_count: topRows.length,
     };
-    return { ...summary, ...counts, request, keys, first, left_out: this.packed.left_out };
+    const { left_out } = this.packed;
+    return { ...summary, ...counts, request, is_playing: speed > 0, keys, first, left_out };
   }
 
   /** No row jumps to the top while the run plays. @param {string[]} keys @param {boolean} isPlaying */

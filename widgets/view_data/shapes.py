@@ -90,6 +90,7 @@ class Disc(Struct, frozen=True):
 class Text(Struct, frozen=True):
     """One line: `words`, followed by `strong` in bold. y is the middle of the line.
 
+    Any further parts are in `rest`, alternately plain and bold.
     A line of notes that leaves some out has all of them in `hover`, a plain-text tooltip.
     """
 
@@ -102,6 +103,13 @@ class Text(Struct, frozen=True):
     anchor: Anchor = "start"
     is_struck: bool = False
     hover: str = ""
+    rest: tuple[str, ...] = ()
+
+    @property
+    def parts(self) -> list[tuple[str, bool]]:
+        """Each part of the line that is not empty, and whether it is bold."""
+        parts = (self.words, self.strong, *self.rest)
+        return [(part, place % 2 == 1) for place, part in enumerate(parts) if part]
 
 
 Shape: TypeAlias = Box | Disc | Text

@@ -56,5 +56,8 @@ def _text(shape: Text) -> str:
     }
     if shape.is_struck:
         paint["text_decoration"] = "line-through"
-    strong = f'<tspan font-weight="700">{escape(shape.strong)}</tspan>' if shape.strong else ""
-    return f"<text{attributes(paint)}>{escape(shape.words)}{strong}</text>"
+    markup = "".join(
+        f'<tspan font-weight="700">{escape(part)}</tspan>' if is_bold else escape(part)
+        for part, is_bold in shape.parts
+    )
+    return f"<text{attributes(paint)}>{markup}</text>"

@@ -359,16 +359,18 @@ function readStoreHeadings(stores) {
   }));
 }
 
-/** The only cell of a row belongs to all headings, and any other to those above it. */
+/** A cell belongs to the headings above it. Where those are hidden, it belongs to all. */
 function readStoreCell(cell, headings) {
   const [holders, value] = cell.children;
   const { left, right } = cell.getBoundingClientRect();
   const isAbove = ({ box }) => hasArea(intersect(box, { ...box.toJSON(), left, right }));
-  const ownHeadings = cell.matches(":only-child") ? headings : headings.filter(isAbove);
+  const hasHeadings = cell.closest("[data-stacked]") === null;
+  const ownHeadings = hasHeadings ? headings.filter(isAbove) : headings;
+  const isStacked = holders.textContent !== "";
   return {
     value: value.textContent,
-    isBold: Number(getComputedStyle(value).fontWeight) > 400,
-    isExcerpt: cell.closest("[data-layout=excerpts]") !== null,
+    boldText: [...value.querySelectorAll("b")].map((part) => part.textContent).join(""),
+    left: Math.round((isStacked ? value : cell).getBoundingClientRect().left),
     holders: holders.textContent,
     headings: ownHeadings.map(({ text }) => text).join(" "),
     height: countLines(cell),
@@ -389,6 +391,7 @@ function readKeys(stores) {
   const headings = readStoreHeadings(stores);
   return storeRows(stores).map((row) => ({
     key: row.dataset.key,
+    window: storeRows(stores)[0].dataset.key,
     label: row.querySelector("[role=button]").textContent,
     cells: [...row.lastElementChild.children].map((cell) => readStoreCell(cell, headings)),
   }));
@@ -442,9 +445,9 @@ async function readStores(stores) {
       .querySelector(".rl-key-columns .rl-values")
       .checkVisibility({ visibilityProperty: true }),
     hasColumns: storeRows(stores).some((row) =>
-      row.matches(":not([data-layout=stacked]):has(.rl-values > * + *)"),
+      row.matches(":has(.rl-values > * + * > small:first-child:empty)"),
     ),
-    isStacked: stores.querySelector("[data-layout=stacked]") !== null,
+    isStacked: stores.querySelector("[data-key] small:first-child:not(:empty)") !== null,
     keysInSight: visible(stores, "[role=listitem]").filter(isInSight).length,
     linesInSight: [...rowLines, ...wrappedLines, spareLines].reduce((sum, count) => sum + count),
     hasLongText:

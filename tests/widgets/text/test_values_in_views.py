@@ -104,7 +104,7 @@ def test_long_values_show_where_they_differ(length):
     row = key_row("k", stores)
     for mark, number in zip(marks, row["cells"], strict=True):
         value = row["values"][number]
-        assert mark in value["label"][:61]
+        assert mark in "".join(value["parts"])[:80]
         assert mark in value["detail"]
         assert mark in picture
     assert len({entry_text(Entry(1, Set("k", value))) for value in values}) == 3
@@ -122,19 +122,52 @@ FLIGHT = {"to": "Lisbon", "gate": "A4", "crew": {"pilot": "Ada", "size": 1}}
         ({"crew": {"pilot": "Ada", "size": "1"}}, ["crew.size: 1, …", 'crew.size: "1", …']),
     ],
 )
-def test_long_dicts_show_their_differing_fields_in_bold(change, briefs):
+def test_long_dicts_show_their_differing_fields(change, briefs):
     stores = stores_with(encode_value(FLIGHT), encode_value(FLIGHT | change))
     values = key_row("k", stores)["values"]
-    assert [value["brief"] for value in values] == briefs
+    assert ["".join(value["parts"]) for value in values] == briefs
     assert all("Lisbon" in value["detail"] for value in values)
     texts = StorePictureLayout(stores, Space(500, 11, 8)).picture.texts
-    assert [text.strong for text in texts if text.strong] == briefs
+    assert set(briefs) <= {"".join(part for part, _ in text.parts) for text in texts}
 
 
 @pytest.mark.parametrize("other", [dict(reversed(FLIGHT.items())), {"a": 1}, {}, [FLIGHT], "text"])
 def test_values_stay_whole_unless_they_share_some_fields_and_differ_in_others(other):
     row = key_row("k", stores_with(encode_value(FLIGHT), encode_value(other)))
-    assert not any(value["brief"] for value in row["values"])
+    assert all("".join(value["parts"]) == value["label"] for value in row["values"])
+
+
+URL = "https://hooks.example.org/teams/{}/v2/incoming"
+CART = ["milk", "coffee", "rye bread", "green tea"] * 5
+
+
+@pytest.mark.parametrize(
+    "old, new, bold_words",
+    [
+        (URL.format("billing"), URL.format("payments"), [["billing"], ["payments"]]),
+        ("meet in room 4 at ten", "meet in room 12 at nine", [["4", "ten"], ["12", "nine"]]),
+        ("it is 21.5 degrees", "it is -21.5 degrees", [["21.5"], ["-21.5"]]),
+        ("東京は明日晴れでしょう", "東京は明日雨でしょう", [["晴れ"], ["雨"]]),
+        ("pay the rent", "pay the rent today", [[], ["today"]]),
+    ],
+)
+def test_the_differing_words_are_bold_in_the_lab_and_in_pictures(old, new, bold_words):
+    stores = stores_with(old, new)
+    values = key_row("k", stores)["values"]
+    assert [" ".join(value["parts"][1::2]).split() for value in values] == bold_words
+    texts = StorePictureLayout(stores, Space(900, 11, 8)).picture.texts
+    drawn_words = [part.strip() for text in texts for part, is_bold in text.parts if is_bold]
+    assert drawn_words == [word for words in bold_words for word in words]
+
+
+@pytest.mark.parametrize("place", range(len(CART) + 1))
+def test_a_long_list_is_shortened_between_its_items(place):
+    longer_cart = [*CART[:place], "jam", *CART[place:]]
+    values = key_row("k", stores_with(encode_value(CART), encode_value(longer_cart)))["values"]
+    for value in values:
+        items = "".join(value["parts"]).strip("[]").split(", ")
+        assert {item.strip('"') for item in items} <= {*longer_cart, "…"}
+    assert "".join(values[1]["parts"]).index("jam") < 90
 
 
 def test_a_value_that_all_servers_have_is_not_bold():

@@ -82,7 +82,10 @@ def followed(view: ClusterView) -> StoreKeys:
 
 
 def bounds(text: Text) -> Box:
-    width = Space(0, text.size, 0).measure(text.words, text.strong)
+    space = Space(0, text.size, 0)
+    width = sum(
+        space.measure("", it) if is_bold else space.measure(it) for it, is_bold in text.parts
+    )
     left = text.x - width * {"start": 0, "middle": 0.5, "end": 1}[text.anchor]
     return Box(left, text.y - text.size / 2, width, text.size, "none")
 
@@ -93,9 +96,13 @@ def overlap(one: Box, other: Box) -> bool:
     return across > 0.01 and down > 0.01
 
 
+def content(text: Text) -> str:
+    return "".join(part for part, _ in text.parts)
+
+
 def written(texts: list[Text]) -> str:
     """The texts without spaces, so that it does not matter where lines end."""
-    return "".join(text.words + text.strong for text in texts).replace(" ", "")
+    return "".join(map(content, texts)).replace(" ", "")
 
 
 def check_legible(picture: Picture, space: Space) -> None:
@@ -177,6 +184,7 @@ def check_stores(layout: StorePictureLayout, view: ClusterView) -> None:
     keys = layout.keys
     if layout.is_stacked:
         keys = sorted(keys, key=followed(view).differs, reverse=True)
+    row_edges = []
     for key, rule in zip(keys, rules, strict=True):
         below = Box(rule.left, rule.top, rule.width, picture.height, "none")
         assert written([it for it in picture.texts if overlap(bounds(it), below)]).startswith(key)
@@ -189,10 +197,13 @@ def check_stores(layout: StorePictureLayout, view: ClusterView) -> None:
             label = written([text for text in picture.texts if overlap(bounds(text), cell)])
             for name in holders_of(cell, rule, picture) if is_named else running_names:
                 value = view.servers[name].encoded_store.get(key, ABSENT).replace(" ", "")
-                assert label.removesuffix("onall")[:16] == value[:16]
+                assert label.removesuffix("(same)")[:16] == value[:16]
                 names.append(name)
         assert cells
+        row_edges.append(sorted({round(cell.left - rule.left, 3) for cell in cells}))
         assert not is_named or sorted(names) == running_names
+    all_edges = max(row_edges, key=len, default=[])
+    assert all(edges in (all_edges, all_edges[:1]) for edges in row_edges)
     held = {key for server in servers if server.alive for key in server.encoded_store}
     more = len(held - set(layout.keys))
     assert (f"Notshown:{more}key" in written(picture.texts)) == bool(more)
@@ -332,7 +343,7 @@ def test_both_painters_paint_every_shape(seed):
     for view, space, _ in list(cases(seed))[::7]:
         for layout in (LogPictureLayout(view, space), StorePictureLayout(followed(view), space)):
             picture = panel.drawn = layout.picture
-            words = [text.words + text.strong for text in picture.texts]
+            words = list(map(content, picture.texts))
             outlined = sum(bool(box.outline) for box in picture.boxes)
 
             svg = ET.fromstring(shapes_svg(picture)).find("{*}g")

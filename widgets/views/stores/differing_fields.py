@@ -13,7 +13,7 @@ LONGEST_COMPARED = 20_000
 """Comparing longer dicts field by field would delay a frame."""
 
 
-def differing_fields(values: Sequence[str]) -> dict[str | None, str]:
+def differing_fields(values: Sequence[str]) -> dict[str, str]:
     """A distinct text for each of these encoded values, or none if they are better shown whole.
 
     >>> flights = ['{"to":"Lisbon","gate":"A4"}', '{"to":"Lisbon","gate":"B19"}']

@@ -1,8 +1,8 @@
 """Turns the stores of one moment into shapes, for plots and static pictures.
 
-A key is written whole. Its values stand in the columns of store_columns.py. If some don't fit
-there, all differing keys are stacked, and come first. A wide picture has several tables side by
-side. Only the keys that are shown are read.
+It follows the rules of the lab's table (table_plan.js). The values stand in the columns of
+store_columns.py, and wrap there. If some don't fit, all differing keys are stacked, and come first.
+A wide picture has several tables side by side. Only the keys that are shown are read.
 
 A block is the part of a table for one key. A `number` is a position in the values of its row.
 """
@@ -11,11 +11,11 @@ import re
 from bisect import insort
 from collections.abc import Iterator, Sequence
 from itertools import chain, groupby, islice
+from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
 from raftcore._support.natural_order import natural_sort_key
-from raftcore.statemachine.display_text import excerpts, key_text
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import counted
 from widgets.view_data.shapes import (
@@ -30,6 +30,7 @@ from widgets.view_data.shapes import (
 )
 from widgets.views.stores.constants import (
     AGREEMENT,
+    ALL_HIDDEN_DIFFER,
     KEY_HEADING,
     MAX_LISTED_SERVERS,
     NEWEST_HEADING,
@@ -39,15 +40,18 @@ from widgets.views.stores.constants import (
     STALE,
     TITLE,
 )
+from widgets.views.stores.differing_words import Parts, clip_parts, shorten, slice_parts
 from widgets.views.stores.store_columns import store_columns
 from widgets.views.stores.store_rows import KeyRow, StoreValue, heading, key_row, remark
 from widgets.views.stores.stores import StoreKeys
 
-KEYS_SHARE = 0.55
-"""The keys' column takes at most this share of a table's width."""
+Layout: TypeAlias = Literal["one column", "columns", "stacked"]
+"""While a run plays, columns for followers that merely lag don't count."""
+
+VALUES_SHARE = 0.55
+"""If both keys and values are long, the values get this share of a table's width."""
 MIN_KEYS_EM = 6
 MIN_COLUMN_EM = 5
-NARROW_TABLE_EM = 24
 TABLE_EM = 34
 """The width that each of several tables needs."""
 TABLE_GAP_PX = 24
@@ -55,8 +59,6 @@ PADDING_PX = 4
 NOTE_LINES = 2
 """The number of lines reserved for the notes. If they need more, keys are removed."""
 
-SHORTEST_LINE = 10
-"""A line of a table that is not narrow has room for this many characters of a value."""
 HOVER_LINES = 8
 # A line of a tooltip: up to 60 characters that end with a whole word, or else exactly 60.
 _HOVER_LINE = re.compile(r".{1,60}(?: |$)|.{60}", re.MULTILINE)
@@ -66,16 +68,21 @@ class Cell(Struct, frozen=True):
     """A value in a block, placed from the block's top left corner.
 
     Attributes:
-        parts: The text on each of its lines.
-        holders: The servers that are named before the value, or "".
+        lines: The parts of the text on each of its lines.
+        holders: The lines that name the servers before a stacked value.
     """
 
     number: int
     left: float
     width: float
     line: int
-    parts: list[str]
-    holders: str = ""
+    lines: list[Parts]
+    holders: Sequence[str] = ()
+
+    @property
+    def height(self) -> int:
+        """In lines."""
+        return max(len(self.lines), len(self.holders))
 
 
 class Block(Struct, frozen=True):
@@ -87,24 +94,18 @@ class Block(Struct, frozen=True):
 
     @property
     def lines(self) -> int:
-        return max(cell.line + len(cell.parts) for cell in self.cells)
-
-    @property
-    def differs(self) -> bool:
-        return len({cell.number for cell in self.cells}) > 1
-
-    @property
-    def is_stacked(self) -> bool:
-        return bool(self.cells[0].holders)
+        return max(len(self.key_lines), *(cell.line + cell.height for cell in self.cells))
 
 
 class StorePictureLayout:
     """Lays out as many of `chosen_keys` as fit; by default, the keys that differ or changed last.
 
+    A plot that is playing passes its `previous_layout`. It is kept until the stores agree, or the
+    plot would flip with the length of each new value.
+
     Attributes:
         keys: The keys that are shown, in their natural order.
-        is_stacked: Whether labels replace the headings. `was_stacked` keeps it so until the stores
-            agree, or a playing plot would flip with the length of each new value.
+        is_stacked: Whether labels replace the headings.
     """
 
     def __init__(
@@ -114,7 +115,7 @@ class StorePictureLayout:
         chosen_keys: Sequence[str] | None = None,
         *,
         is_busy: bool = False,
-        was_stacked: bool = False,
+        previous_layout: Layout | None = None,
     ) -> None:
         self._stores = stores
         self._space = space
@@ -129,16 +130,14 @@ class StorePictureLayout:
         self._lines_per_table = max(
             space.lines_beside((1 + note_lines) * space.line_px + PADDING_PX), 1
         )
-        self._keys_px = self._key_column_px()
-        self._columns = self._fitting_columns()
-        self._column_px = (self._table_px - self._keys_px) / max(len(self._columns), 1)
+        count = len(chosen_keys) if chosen_keys else self._lines_per_table * self._table_count
+        self._rows = [key_row(key, stores) for key in islice(_unique(self._candidates()), count)]
+        self.layout, self._columns = self._choose_layout(previous_layout)
+        self.is_stacked = self.layout == "stacked"
+        self._keys_px, self._column_px = self._widths(self._columns, is_stacked=self.is_stacked)
         if chosen_keys and space.height_px is None:
-            self._lines_per_table = sum(self._block(key).lines for key in chosen_keys)
+            self._lines_per_table = sum(self._block(row).lines for row in self._rows)
         blocks = self._fitting_blocks()
-        wrapped_blocks = list(map(self._wrapped_block, blocks))
-        stays_stacked = was_stacked and len(self._columns) > 1
-        self.is_stacked = stays_stacked or any(block.is_stacked for block in wrapped_blocks)
-        blocks = self._aligned_blocks(blocks) if self.is_stacked else wrapped_blocks
         self.picture = self._draw(blocks)
         # The notes may need more lines than were reserved, so drop keys until the picture fits.
         while space.height_px and len(blocks) > 1 and self.picture.height > space.height_px:
@@ -148,26 +147,62 @@ class StorePictureLayout:
 
     # ---- columns
 
-    def _key_column_px(self) -> float:
-        keys = islice(_unique(self._candidates()), self._lines_per_table * self._table_count)
-        widths = (self._padded_px(key_text(key, None)) for key in keys)
-        fitting_widths = (width for width in widths if width <= KEYS_SHARE * self._table_px)
-        return max([MIN_KEYS_EM * self._space.text_px, *fitting_widths])
+    def _choose_layout(self, previous: Layout | None) -> tuple[Layout, list[list[ServerId]]]:
+        """The layout, and the groups of servers that it shows."""
+        groups = store_columns(self._stores, is_busy=self._is_busy)
+        all_groups = [group or [NEWEST_HEADING] for group in groups]
+        needed_groups = all_groups
+        if previous is not None:
+            troubled = set(self._stores.troubled_servers())
+            needed_groups = all_groups[:1] + [
+                group for group in all_groups[1:] if troubled.intersection(group)
+            ]
+        shown_groups = all_groups if self._fits(all_groups, lines=1) else needed_groups
+        if len(needed_groups) <= 1:
+            return "one column", shown_groups
+        keeps_columns = previous == "columns" and self._has_room_for(needed_groups)
+        if keeps_columns or (previous != "stacked" and self._fits(needed_groups, VALUE_LINES)):
+            return "columns", shown_groups
+        return "stacked", all_groups
 
-    def _padded_px(self, words: str, strong: str = "") -> float:
-        return self._space.measure(words, strong) + 2 * PADDING_PX
+    def _widths(self, groups: list[list[ServerId]], *, is_stacked: bool) -> tuple[float, float]:
+        """The width of the keys' column, and that of each column of values."""
+        count = 1 if is_stacked else max(len(groups), 1)
+        names = [row["label"] for row in self._rows]
+        if is_stacked:
+            names += [f"{self._label(group)}:" for group in groups]
+        labels = (value["label"] for row in self._rows for value in row["values"])
+        value_px = max([MIN_COLUMN_EM * self._space.text_px, *map(self._padded_px, labels)])
+        min_values_px = min(count * value_px, VALUES_SHARE * self._table_px)
+        keys_px = max([MIN_KEYS_EM * self._space.text_px, *map(self._padded_px, names)])
+        keys_px = min(keys_px, self._table_px - min_values_px)
+        return keys_px, (self._table_px - keys_px) / count
 
-    def _fitting_columns(self) -> list[list[ServerId]]:
-        """The servers of each column. The last groups share one if there are too many."""
-        groups = [
-            group or [NEWEST_HEADING]
-            for group in store_columns(self._stores, is_busy=self._is_busy)
-        ]
-        values_px = self._table_px - self._keys_px
-        count = max(int(values_px // (MIN_COLUMN_EM * self._space.text_px)), 2)
-        if len(groups) <= count:
-            return groups
-        return [*groups[: count - 1], list(chain(*groups[count - 1 :]))]
+    def _has_room_for(self, groups: list[list[ServerId]]) -> bool:
+        _, column_px = self._widths(groups, is_stacked=False)
+        return column_px >= MIN_COLUMN_EM * self._space.text_px - 1
+
+    def _fits(self, groups: list[list[ServerId]], lines: int) -> bool:
+        """Whether each differing value fits into this many lines of a column, with whole words."""
+        _, column_px = self._widths(groups, is_stacked=False)
+        for row in self._rows:
+            holders = self._holders(row, *groups)
+            for number in holders if len(holders) > 1 else ():
+                parts = row["values"][number]["parts"]
+                texts = self._wrap(parts, column_px)
+                has_whole_words = " ".join(texts).split() == "".join(parts).split()
+                if len(texts) > lines or not has_whole_words:
+                    return False
+        return self._has_room_for(groups)
+
+    def _padded_px(self, words: str) -> float:
+        return self._space.measure(words) + 2 * PADDING_PX
+
+    def _wrap(self, parts: Parts, width_px: float) -> list[str]:
+        """The lines of a text in a cell of this width. If any part is bold, all count as bold."""
+        # The last term keeps a rounding error from wrapping the text that has set the width.
+        room_px = width_px - 2 * PADDING_PX + 0.001
+        return self._space.wrap("".join(parts), room_px, is_bold=any(parts[1::2]))
 
     def _column_left(self, column: int) -> float:
         return self._keys_px + column * self._column_px
@@ -202,15 +237,14 @@ class StorePictureLayout:
 
     def _fitting_blocks(self) -> list[Block]:
         """The blocks that fit, the most important first. The first is shown in any case."""
-        capacity = self._lines_per_table * self._table_count
         blocks: list[Block] = []
         sorted_blocks: list[Block] = []
         has_omitted_difference = False
-        for key in islice(_unique(self._candidates()), capacity):
-            differs = self._stores.differs(key)
+        for row in self._rows:
+            differs = self._stores.differs(row["key"])
             if has_omitted_difference and not differs and not self._chosen_keys:
                 continue  # showing a key that agrees would suggest that no difference is left out
-            block = self._block(key)
+            block = self._block(row)
             insort(sorted_blocks, block, key=_order)
             fits = (
                 block.lines <= self._lines_per_table
@@ -225,7 +259,7 @@ class StorePictureLayout:
         return blocks
 
     def _tables(self, blocks: list[Block]) -> list[list[Block]]:
-        """The blocks of each table, in order. The tables grow by the lines that stacking adds."""
+        """The blocks of each table, in order. A table may grow, since stacking reorders them."""
         blocks = sorted(blocks, key=_order)
         if self.is_stacked:
             blocks.sort(key=self._all_servers_agree)
@@ -240,48 +274,46 @@ class StorePictureLayout:
 
     # ---- blocks
 
-    def _row(self, key: str) -> KeyRow:
-        """The row as it is shown. In a busy run, the columns may have only one of its values."""
-        row = key_row(key, self._stores)
-        differs = len(self._holders(row, *self._columns)) > 1
-        for value in row["values"]:
-            if differs:
-                value["label"] = value["brief"] or value["label"]
-            else:
-                value["is_bold"] = False
-        return row
+    def _block(self, row: KeyRow) -> Block:
+        holders = self._holders(row, *self._columns)
+        if self.is_stacked and len(holders) > 1:
+            return self._stacked_block(row, holders)
+        key_lines = self._wrap((row["label"],), self._keys_px)
+        if len(holders) <= 1:
+            return Block(row, key_lines, self._equal_cells(row["values"][0]["label"]))
+        cells = []
+        for column, group in enumerate(self._columns):
+            (number,) = self._holders(row, group)
+            lines = self._cut(row["values"][number]["parts"], self._column_px, VALUE_LINES)
+            cells.append(Cell(number, self._column_left(column), self._column_px, 0, lines))
+        return Block(row, key_lines, cells)
 
-    def _block(self, key: str) -> Block:
-        """The key on its own, before the table has chosen between columns and stacked rows."""
-        row = self._row(key)
-        key_lines = self._space.wrap(row["label"], self._table_px - 2 * PADDING_PX)
-        cells = self._cells_in_columns(row, key_lines) or self._merged_cells(row, key_lines)
-        return Block(row, key_lines, cells) if cells else self._stacked_block(row, key_lines)
+    def _equal_cells(self, label: str) -> list[Cell]:
+        """A value in each column, or once across all of them if it is too long for one."""
+        has_columns = len(self._columns) > 1 and not self.is_stacked
+        if has_columns and self._padded_px(label) <= self._column_px:
+            lefts = map(self._column_left, range(len(self._columns)))
+            return [Cell(0, left, self._column_px, 0, [(label,)]) for left in lefts]
+        width = self._table_px - self._keys_px
+        text = f"{label} {SAME}" if has_columns else label
+        return [Cell(0, self._keys_px, width, 0, self._cut((text,), width, VALUE_LINES))]
 
-    def _wrapped_block(self, block: Block) -> Block:
-        """The block in columns, if its values can wrap there."""
-        if not block.is_stacked:
-            return block
-        cells = self._cells_in_columns(block.row, block.key_lines, VALUE_LINES)
-        return Block(block.row, block.key_lines, cells) if cells else block
-
-    def _aligned_blocks(self, blocks: list[Block]) -> list[Block]:
-        """The blocks of a stacked table, whose labels have one width."""
-        labels = [
-            f"{self._label(group)}:"
-            for block in blocks
-            if block.differs
-            for group in self._holders(block.row, *self._columns).values()
-        ]
-        labels_px = max(map(self._padded_px, labels), default=0)
-        aligned_blocks = []
-        for block in blocks:
-            row, key_lines = block.row, block.key_lines
-            if block.differs:
-                aligned_blocks.append(self._stacked_block(row, key_lines, labels_px))
-            else:
-                aligned_blocks.append(Block(row, key_lines, block.cells[:1]))
-        return aligned_blocks
+    def _stacked_block(self, row: KeyRow, holders: dict[int, list[ServerId]]) -> Block:
+        """Each value once, below the key and after the names of its servers."""
+        key_lines = self._wrap((row["label"],), self._table_px)
+        # Among several keys, the values get fewer lines if they would take over half the room.
+        value_lines = VALUE_LINES
+        if len(self._rows) > 1 and not self._chosen_keys:
+            share = self._lines_per_table * self._table_count // (2 * len(holders))
+            value_lines = min(max(share, 1), VALUE_LINES)
+        cells = []
+        line = len(key_lines)
+        for number, group in holders.items():
+            lines = self._cut(row["values"][number]["parts"], self._column_px, value_lines)
+            names = self._wrap((f"{self._label(group)}:",), self._keys_px)
+            cells.append(Cell(number, self._keys_px, self._column_px, line, lines, names))
+            line += cells[-1].height
+        return Block(row, key_lines, cells)
 
     def _holders(self, row: KeyRow, *groups: list[ServerId]) -> dict[int, list[ServerId]]:
         """The servers of these groups, by the number of their value."""
@@ -292,92 +324,21 @@ class StorePictureLayout:
             holders.setdefault(number, []).append(name)
         return holders
 
-    def _value_px(self, value: StoreValue) -> float:
-        label = value["label"]
-        return self._padded_px("", label) if value["is_bold"] else self._padded_px(label)
-
-    def _cells_in_columns(self, row: KeyRow, key_lines: list[str], lines: int = 1) -> list[Cell]:
-        """A cell for each column, or none if they don't fit in this many lines."""
-        is_beside_key = self._padded_px(key_lines[-1]) <= self._keys_px
-        line = len(key_lines) - 1 if is_beside_key else len(key_lines)
-        cells = []
-        for column, group in enumerate(self._columns):
-            number, *other_numbers = self._holders(row, group)
-            value = row["values"][number]
-            parts = self._column_lines(value, lines)
-            if other_numbers or not parts:
-                return []
-            left = self._column_left(column)
-            cells.append(Cell(number, left, self._column_px, line, parts))
-        return cells
-
-    def _column_lines(self, value: StoreValue, lines: int) -> list[str]:
-        """The value's lines in a column, or none if it needs more or a word would be split."""
-        if self._value_px(value) <= self._column_px:
-            return [value["label"]]
-        if lines == 1:
-            return []
-        width = self._column_px - 2 * PADDING_PX
-        parts = self._space.wrap(value["label"], width, is_bold=value["is_bold"])
-        has_whole_words = " ".join(parts).split() == value["label"].split()
-        return parts if has_whole_words and len(parts) <= lines else []
-
-    def _merged_cells(self, row: KeyRow, key_lines: list[str]) -> list[Cell]:
-        """One cell across all columns, or none unless they agree and it fits beside the key."""
-        value = row["values"][0]
-        left = min(self._keys_px, self._table_px - self._value_px(value))
-        if len(self._holders(row, *self._columns)) > 1 or self._padded_px(key_lines[-1]) > left:
-            return []
-        return [Cell(0, left, self._table_px - left, len(key_lines) - 1, [value["label"]])]
-
-    def _stacked_block(self, row: KeyRow, key_lines: list[str], labels_px: float = 0) -> Block:
-        """The values get fewer lines if the block would take most of the others' room."""
-        block = self._stack(row, key_lines, VALUE_LINES, labels_px)
-        # In a narrow table, fewer lines would show too little of a value.
-        is_narrow = self._table_px < NARROW_TABLE_EM * self._space.text_px
-        if self._chosen_keys or is_narrow or len(self._stores.all) == 1:
-            return block
-        beginnings = {value["label"][:SHORTEST_LINE] for value in row["values"]}
-        # Values that begin alike may need a second line to show where they differ.
-        min_lines = 1 if len(beginnings) == len(row["values"]) else 2
-        for value_lines in reversed(range(min_lines, VALUE_LINES)):
-            if 2 * block.lines > self._lines_per_table * self._table_count:
-                block = self._stack(row, key_lines, value_lines, labels_px)
-        return block
-
-    def _stack(
-        self, row: KeyRow, key_lines: list[str], value_lines: int, labels_px: float
-    ) -> Block:
-        """Each value once, below the key. If there are several, their servers stand before them."""
-        holders = self._holders(row, *self._columns)
-        prefixes = [""]
-        if len(holders) > 1:
-            # Keys are chosen before the labels have a width, and "stale" must not keep one out.
-            describe = self._label if labels_px else self._names
-            prefixes = [f"{describe(group)}:" for group in holders.values()]
-        left = labels_px or max(map(self._padded_px, prefixes))
-        width = self._table_px - left
-        values = [row["values"][number] for number in holders]
-        texts = self._cut_values(values, width - 2 * PADDING_PX, value_lines)
-        cells = []
-        line = len(key_lines)
-        for number, prefix, parts in zip(holders, prefixes, texts, strict=True):
-            cells.append(Cell(number, left, width, line, parts, prefix))
-            line += len(parts)
-        return Block(row, key_lines, cells)
-
-    def _cut_values(self, values: list[StoreValue], width: float, lines: int) -> list[list[str]]:
-        """The lines of each value. Long ones are cut to show where they differ."""
-
-        def cut(value: StoreValue, label: str) -> list[str]:
-            return self._space.cut(label, width, lines, is_bold=value["is_bold"])
-
-        labels = tuple(value["label"] for value in values)
-        visible_texts = ["".join(parts) for parts in map(cut, values, labels)]
-        cut_lengths = [len(text) - len("…") for text in visible_texts if text not in labels]
-        if cut_lengths:
-            labels = excerpts(labels, min(cut_lengths))
-        return list(map(cut, values, labels))
+    def _cut(self, parts: Parts, width_px: float, line_count: int) -> list[Parts]:
+        """The parts of each line of a value. A long one is cut to show where it differs."""
+        visible_length = sum(map(len, self._wrap(parts, width_px)[:line_count]))
+        parts = shorten(parts, visible_length)
+        texts = self._wrap(parts, width_px)
+        if len(texts) > line_count:
+            room_px = width_px - 2 * PADDING_PX
+            texts = self._space.cut("".join(parts), room_px, line_count, is_bold=any(parts[1::2]))
+            parts = clip_parts(parts, sum(map(len, texts)) - len("…"))
+        lines = []
+        start = 0
+        for text in texts:
+            lines.append(slice_parts(parts, start, start + len(text)))
+            start += len(text)
+        return lines
 
     # ---- shapes
 
@@ -407,13 +368,13 @@ class StorePictureLayout:
         return Picture(TITLE, space.width_px, height, [*shapes, *notes])
 
     def _texts(
-        self, lines: list[str], left: float, top: float, colour: Colour, *, is_bold: bool = False
+        self, lines: Sequence[str | Parts], left: float, top: float, colour: Colour
     ) -> Iterator[Text]:
         space = self._space
-        for line, text in enumerate(lines):
-            y = top + (line + 0.5) * space.line_px
-            words, strong = ("", text) if is_bold else (text, "")
-            yield Text(left + PADDING_PX, y, space.text_px, words, strong, colour)
+        for number, line in enumerate(lines):
+            y = top + (number + 0.5) * space.line_px
+            words, strong, *rest = (line, "") if isinstance(line, str) else (*line, "")
+            yield Text(left + PADDING_PX, y, space.text_px, words, strong, colour, rest=tuple(rest))
 
     def _headings(self, left: float) -> Iterator[Text]:
         diverged_servers = set(self._stores.servers_in("diverged"))
@@ -433,22 +394,10 @@ class StorePictureLayout:
             # If stores have diverged, the first value is no more right than the others.
             fill = "shade" if cell.number or value["is_disputed"] else "none"
             colour = "bad" if value["is_disputed"] else "ink"
-            height = len(cell.parts) * line_px
+            height = cell.height * line_px
             yield Box(x, y + 1, cell.width - 1, height - 1, fill, hover=_hover(value))
-            if cell.holders:
-                yield from self._texts([cell.holders], left, y, "soft")
-            yield from self._texts(cell.parts, x, y, colour, is_bold=value["is_bold"])
-        yield from self._agreement_note(block, left, top)
-
-    def _agreement_note(self, block: Block, left: float, top: float) -> Iterator[Text]:
-        """After a value that is written once for several columns, or the last would look empty."""
-        if len(block.cells) > 1 or len(self._columns) == 1 or self._is_busy or self.is_stacked:
-            return
-        (cell,) = block.cells
-        x = cell.left + self._value_px(block.row["values"][0])
-        y = cell.line * self._space.line_px
-        if x + self._padded_px(SAME) <= self._table_px:
-            yield from self._texts([SAME], left + x, top + y, "soft")
+            yield from self._texts(cell.holders, left, y, "soft")
+            yield from self._texts(cell.lines, x, y, colour)
 
     def _omission_note(self, blocks: list[Block]) -> str:
         """How many keys are not shown, and how many of those differ between servers."""
@@ -461,9 +410,8 @@ class StorePictureLayout:
         omission = counted(omitted_count, "key")
         if differing_count and not self._is_busy:
             verb = "differs" if differing_count == 1 else "differ"
-            omission = SOME_HIDDEN_DIFFER.format(
-                keys=omission, count=f"{differing_count:,}", verb=verb
-            )
+            wording = ALL_HIDDEN_DIFFER if differing_count == omitted_count else SOME_HIDDEN_DIFFER
+            omission = wording.format(keys=omission, count=f"{differing_count:,}", verb=verb)
         return f"Not shown: {omission}." if omitted_count else ""
 
 

@@ -12,16 +12,20 @@ from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.format import LONGEST_DETAIL, clip
 from widgets.views.stores.constants import ALL_AGREE, ONLY_KEY_DIFFERS, SOME_DIFFER
 from widgets.views.stores.differing_fields import ABSENT, differing_fields
+from widgets.views.stores.differing_words import Parts, clip_parts, differing_words, shorten
 from widgets.views.stores.stores import StoreKeys
 
 LONGEST_LABEL = 400
 """Enough for three lines of a wide table."""
 
-VISIBLE_LABEL = 60
-"""The number of characters that fit in three lines of a narrow table."""
+LONGEST_WHOLE = 100
+"""Two longer values would overflow a docked table, so most of what they share is left out."""
+
+LONGEST_COMPARED = 2_000
+"""Longer values are first cut to where they differ, because finding all words takes too long."""
 
 LONGEST_BOLD = 24
-"""Longer values would be too heavy in bold, unless only their differing fields are shown."""
+"""A value that other stores merely lack is bold only up to this length."""
 
 
 class StoreValue(TypedDict):
@@ -29,17 +33,14 @@ class StoreValue(TypedDict):
 
     Attributes:
         label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
-            A long beginning that it shares with another value of the key is left out.
-        brief: What replaces the label beside the key's other values: the differing fields of a
-            long dict, or else "".
-        is_bold: Whether it is bold beside the key's other values. A value shown alone never is.
+        parts: What is shown instead beside the key's other values, or nothing if it has none. The
+            parts are alternately plain and bold (differing_words.py).
         detail: What a click shows, or None if the key is absent.
         is_disputed: Whether stores have diverged over this value and another. Either may be right.
     """
 
     label: str
-    brief: str
-    is_bold: bool
+    parts: Parts
     detail: str | None
     is_disputed: bool
 
@@ -86,27 +87,30 @@ def _describe(values: tuple[str | None, ...], *, is_opened: bool) -> list[StoreV
     """Each of a key's distinct values, as if none were disputed."""
     present_values = [value for value in values if value is not None]
     details = _details(present_values, is_opened=is_opened)
-    labels = _shorten([ABSENT if value is None else value_text(value) for value in values])
-    fields = differing_fields(present_values)
-    briefs = _shorten([fields.get(value, "") for value in values])
-    if fields:
-        is_bold = max(map(len, briefs)) <= VISIBLE_LABEL
-    else:
-        is_bold = len(values) > 1 and max(map(len, labels)) <= LONGEST_BOLD
+    parts = _compare(present_values) if len(values) > 1 else {}
     return [
         {
-            "label": label,
-            "brief": brief,
-            "is_bold": is_bold and value is not None,
+            "label": ABSENT if value is None else clip(value_text(value), LONGEST_LABEL),
+            "parts": (ABSENT,) if value is None else parts.get(value, ()),
             "detail": details.get(value),
             "is_disputed": False,
         }
-        for value, label, brief in zip(values, labels, briefs, strict=True)
+        for value in values
     ]
 
 
-def _shorten(lines: list[str]) -> list[str]:
-    return [clip(line, LONGEST_LABEL) for line in excerpts(tuple(lines), VISIBLE_LABEL)]
+def _compare(values: list[str]) -> dict[str, Parts]:
+    """The parts of each of these values, of a key whose stores differ."""
+    fields = differing_fields(values)
+    whole_texts = tuple(fields.get(value) or value_text(value) for value in values)
+    texts = [clip(text, LONGEST_COMPARED) for text in excerpts(whole_texts, LONGEST_COMPARED // 2)]
+    parts_by_value = {}
+    for value, text in zip(values, texts, strict=True):
+        others = [other for other in texts if other != text]
+        is_bold_alone = not others and len(text) <= LONGEST_BOLD
+        parts = ("", text) if is_bold_alone else differing_words(text, others)
+        parts_by_value[value] = clip_parts(shorten(parts, LONGEST_WHOLE), LONGEST_LABEL)
+    return parts_by_value
 
 
 def _details(values: list[str], *, is_opened: bool) -> dict[str | None, str]:
@@ -168,5 +172,5 @@ def remark(keys: StoreKeys) -> str:
     crashed_servers = keys.servers_in("crashed")
     if crashed_servers:
         verb = "is" if len(crashed_servers) == 1 else "are"
-        sentences.append(f"{join_with_and(crashed_servers)} {verb} down, with no store.")
+        sentences.append(f"{join_with_and(crashed_servers)} {verb} down.")
     return " ".join(sentences)

@@ -110,7 +110,8 @@ def test_a_stacked_table_lists_any_number_of_differing_keys_first():
     assert keys_of(play(table, cluster, 10)[-1]) == keys[1::2] + keys[::2]
 
 
-def test_a_playing_plot_stays_stacked_until_the_stores_agree():
+@pytest.mark.parametrize("values", [["a", "long " * 60, "b"], ["long " * 60, "a", "b"]])
+def test_a_playing_plot_keeps_its_layout_until_the_stores_agree(values: list[str]):
     cluster = Cluster(size=3, pre_vote=True)
     cluster.isolate("S3")
     plot = PanelFigure(Stores())
@@ -121,7 +122,7 @@ def test_a_playing_plot_stays_stacked_until_the_stores_agree():
         plot.update(Frame(view=cluster.view, lab=LabState(playing=True)), None)
         return "key" in plot.figure.data[-1].text
 
-    assert list(map(has_headings_after, ["a", "long " * 60, "b"])) == [True, False, False]
+    assert list(map(has_headings_after, values)) == [values[0] == "a"] * 3
     cluster.heal()
     assert has_headings_after("c")
 

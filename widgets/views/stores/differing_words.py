@@ -1,0 +1,111 @@
+"""Finds the words in which the values of a key differ, so that they can be bold.
+
+The result for each text is a tuple of *parts*, which are alternately shared and differing. The
+first is shared, and any may be empty. An empty differing part marks where another text has more.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from difflib import SequenceMatcher
+from itertools import accumulate, groupby, takewhile
+from operator import eq
+from typing import TypeAlias
+
+Parts: TypeAlias = tuple[str, ...]
+
+MAX_MATCHED_WORDS = 80
+"""Matching more words one by one would delay a frame, so all of them count as differing."""
+
+# A word may be a number such as -1.5, and a very long one is split. Any other character stands
+# alone, and so does each character of an East Asian script, which has no spaces.
+_WORD = re.compile(r"(?:(?<!\w)-)?(?:[^\W_\u2e80-\ud7ff]|(?<=\d)\.(?=\d)){1,20}|.")
+
+
+def differing_words(text: str, others: Sequence[str]) -> Parts:
+    """Split a text into what it shares with all the others, and what differs.
+
+    >>> differing_words("meet in room 4 at ten", ["meet in room 12 at nine"])
+    ('meet in room ', '4', ' at ', 'ten')
+    """
+    words = _WORD.findall(text)
+    # The even places are the gaps between words, so that a missing word can be marked too.
+    pieces = [""] * (2 * len(words) + 1)
+    pieces[1::2] = words
+    differing_places: set[int] = set()
+    for other in others:
+        for start, end in _differing_ranges(words, _WORD.findall(other)):
+            differing_places.update(range(2 * start, 2 * end + 1))
+    parts = [""] if 0 in differing_places else []
+    for _, places in groupby(range(len(pieces)), key=differing_places.__contains__):
+        parts.append("".join(pieces[place] for place in places))
+    return tuple(parts)
+
+
+def _differing_ranges(words: list[str], other_words: list[str]) -> Iterator[tuple[int, int]]:
+    """The start and the end of each run of words that the other text does not have there."""
+    start = _shared_count(words, other_words)
+    shared_end = _shared_count(words[start:][::-1], other_words[start:][::-1])
+    middle = words[start : len(words) - shared_end]
+    other_middle = other_words[start : len(other_words) - shared_end]
+    if max(len(middle), len(other_middle)) > MAX_MATCHED_WORDS:
+        yield start, start + len(middle)
+        return
+    matcher = SequenceMatcher(str.isspace, middle, other_middle, autojunk=False)
+    for change, first, end, _, _ in matcher.get_opcodes():
+        if change != "equal":
+            yield start + first, start + end
+
+
+def _shared_count(words: list[str], other_words: list[str]) -> int:
+    """With how many equal words both lists begin."""
+    return len(list(takewhile(bool, map(eq, words, other_words))))
+
+
+def shorten(parts: Parts, length: int) -> Parts:
+    """If the text is longer than this, leave out most of what is shared before each difference.
+
+    >>> shorten(('["milk", "bread", "butter", "coffee", "tea", "', "jam", '"]'), 40)
+    ('["milk", …, "tea", "', 'jam', '"]')
+    """
+    if sum(map(len, parts)) <= length:
+        return parts
+    short_parts = list(parts)
+    for place in range(0, len(parts) - 1, 2):
+        short_parts[place] = _without_middle(parts[place], context=length // 4)
+    return tuple(short_parts)
+
+
+def slice_parts(parts: Parts, start: int, end: int) -> Parts:
+    """The parts of the characters from `start` up to `end`."""
+    offsets = accumulate(map(len, parts), initial=0)
+    return tuple(
+        part[max(start - offset, 0) : max(end - offset, 0)]
+        for part, offset in zip(parts, offsets, strict=False)
+    )
+
+
+def clip_parts(parts: Parts, length: int) -> Parts:
+    """The first `length` characters, followed by "…" if there are more."""
+    if sum(map(len, parts)) <= length:
+        return parts
+    *first_parts, last_part = slice_parts(parts, 0, length)
+    return (*first_parts, f"{last_part}…")
+
+
+def _without_middle(text: str, context: int) -> str:
+    """Keep up to `context` characters at each end, and cut between items or words if possible."""
+    if len(text) <= 3 * context:
+        return text
+    for separator in (", ", " ", "/"):
+        pieces = text.split(separator)
+        tail_count = _count_within(pieces[::-1], separator, context)
+        if tail_count:
+            head_count = _count_within(pieces, separator, context)
+            return separator.join([*pieces[:head_count], "…", *pieces[-tail_count:]])
+    return f"{text[:context]}…{text[len(text) - context :]}"
+
+
+def _count_within(pieces: list[str], separator: str, length: int) -> int:
+    """How many of the first pieces fit into this length."""
+    ends = accumulate(len(piece) + len(separator) for piece in pieces)
+    return sum(end <= length for end in ends)

@@ -1,0 +1,59 @@
+// Names a group of servers (table_plan.js), above its column or before its stacked value.
+
+import { html, setChildren } from "../../js/nodes.js";
+import { MAX_LISTED_SERVERS } from "./constants.js";
+import { STORES } from "./texts.js";
+
+/** Such as "S4 S5 stale". @param {number[]} group @param {StoresState} state */
+export function labelOf(group, state) {
+  return wordsOf(group, state)
+    .map(({ text }) => text)
+    .join(" ");
+}
+
+/** @param {HTMLElement} node @param {number[][]} groups @param {StoresState} state */
+export function drawHeadings(node, groups, state) {
+  const headings = groups.map((group) => wordsOf(group, state));
+  const hidesLag = groups.length === 1 && state.columns.length > 1;
+  if (hidesLag) headings[0].push({ text: STORES.othersLag, title: STORES.aboutOthersLag });
+  const makeWord = (/** @type {Word} */ { text, ...attributes }) => html("small", attributes, text);
+  setChildren(
+    node,
+    headings.map((words) => html("div", {}, ...words.map(makeWord))),
+  );
+}
+
+/** @typedef {{ text: string, title: string, class?: string | false, "data-store"?: string }} Word */
+
+/** @param {number[]} group @param {StoresState} state @returns {Word[]} */
+function wordsOf(group, { servers }) {
+  if (!group.length) return [{ text: STORES.newest, title: STORES.aboutNewest }];
+  /** @type {Word[]} */
+  const words = rangesOf(group, servers).map((range) => ({
+    text: range.length > 1 ? `${range[0].id}–${range[range.length - 1].id}` : range[0].id,
+    title: range.map(STORES.condition).join("\n"),
+    class: range.every(({ condition }) => condition === "diverged") && "rl-diverged",
+    "data-store": range[0].id,
+  }));
+  const isStale = group.every((place) => servers[place].condition === "stale");
+  if (isStale) words.push({ text: STORES.stale, title: STORES.conditions.stale });
+  return words;
+}
+
+/**
+ * Splits a group into the servers that are named by one word, such as "S1–S7".
+ * @param {number[]} group @param {StoreHeading[]} servers
+ */
+function rangesOf(group, servers) {
+  /** @type {StoreHeading[][]} */
+  const ranges = [];
+  for (const place of [...group].sort((one, other) => one - other)) {
+    if (group.includes(place - 1)) ranges[ranges.length - 1].push(servers[place]);
+    else ranges.push([servers[place]]);
+  }
+  const isLarge = servers.length > MAX_LISTED_SERVERS;
+  const isNumbered = servers.every(({ id }, place) => id === `S${place + 1}`);
+  return ranges.flatMap((range) =>
+    isLarge && isNumbered && range.length > 2 ? [range] : range.map((server) => [server]),
+  );
+}

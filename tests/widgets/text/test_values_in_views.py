@@ -170,6 +170,16 @@ def test_a_long_list_is_shortened_between_its_items(place):
     assert "".join(values[1]["parts"]).index("jam") < 90
 
 
+def test_similar_values_differ_visibly_beside_an_unrelated_one():
+    values = [encode_value(cart) for cart in ([], [*CART * 3, "jam"], [*CART * 3, "rum"])]
+    stores = stores_with(*values)
+    row = key_row("k", stores)
+    picture = text_of(StorePictureLayout(stores, Space(360, 11, 8)))
+    for word, number in zip(["jam", "rum"], row["cells"][1:], strict=True):
+        assert word in "".join(row["values"][number]["parts"])[:100]
+        assert word in picture
+
+
 def test_a_value_that_all_servers_have_is_not_bold():
     texts = StorePictureLayout(stores_with("Oslo", "Oslo"), Space(500, 11, 8)).picture.texts
     assert not any(text.strong for text in texts)

@@ -5,6 +5,7 @@ export const TITLE = "kvStore";
 export const KEY_HEADING = "key";
 export const NEWEST_HEADING = "newest";
 export const STALE = "stale";
+export const OTHERS_LAG = "(the others lag)";
 export const SAME = "(same)";
 export const AGREEMENT = "These keys agree:";
 export const NO_KEYS = "No running server has a key.";

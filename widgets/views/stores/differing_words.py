@@ -7,13 +7,14 @@ first is shared, and any may be empty. An empty differing part marks where anoth
 import re
 from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
-from itertools import accumulate, groupby, takewhile
+from functools import partial
+from itertools import accumulate, chain, pairwise, takewhile
 from operator import eq
 from typing import TypeAlias
 
 Parts: TypeAlias = tuple[str, ...]
 
-MAX_MATCHED_WORDS = 80
+MAX_MATCHED_WORDS = 32
 """Matching more words one by one would delay a frame, so all of them count as differing."""
 
 # A word may be a number such as -1.5, and a very long one is split. Any other character stands
@@ -22,23 +23,17 @@ _WORD = re.compile(r"(?:(?<!\w)-)?(?:[^\W_\u2e80-\ud7ff]|(?<=\d)\.(?=\d)){1,20}|
 
 
 def differing_words(text: str, others: Sequence[str]) -> Parts:
-    """Split a text into what it shares with all the others, and what differs.
+    """Split a text into what it shares with the other that begins most alike, and what differs.
 
-    >>> differing_words("meet in room 4 at ten", ["meet in room 12 at nine"])
-    ('meet in room ', '4', ' at ', 'ten')
+    Compared with a less similar one, the difference between the two could be left out.
+
+    >>> differing_words("meet in room 4 at ten", ["cancelled", "meet in room 12 at nine"])
+    ('meet in room ', '4', ' at ', 'ten', '')
     """
     words = _WORD.findall(text)
-    # The even places are the gaps between words, so that a missing word can be marked too.
-    pieces = [""] * (2 * len(words) + 1)
-    pieces[1::2] = words
-    differing_places: set[int] = set()
-    for other in others:
-        for start, end in _differing_ranges(words, _WORD.findall(other)):
-            differing_places.update(range(2 * start, 2 * end + 1))
-    parts = [""] if 0 in differing_places else []
-    for _, places in groupby(range(len(pieces)), key=differing_places.__contains__):
-        parts.append("".join(pieces[place] for place in places))
-    return tuple(parts)
+    other_words = max(map(_WORD.findall, others), key=partial(_shared_count, words))
+    edges = [0, *chain.from_iterable(_differing_ranges(words, other_words)), len(words)]
+    return tuple("".join(words[start:end]) for start, end in pairwise(edges))
 
 
 def _differing_ranges(words: list[str], other_words: list[str]) -> Iterator[tuple[int, int]]:
@@ -50,7 +45,7 @@ def _differing_ranges(words: list[str], other_words: list[str]) -> Iterator[tupl
     if max(len(middle), len(other_middle)) > MAX_MATCHED_WORDS:
         yield start, start + len(middle)
         return
-    matcher = SequenceMatcher(str.isspace, middle, other_middle, autojunk=False)
+    matcher = SequenceMatcher(str.isspace, middle, other_middle)
     for change, first, end, _, _ in matcher.get_opcodes():
         if change != "equal":
             yield start + first, start + end
@@ -62,13 +57,11 @@ def _shared_count(words: list[str], other_words: list[str]) -> int:
 
 
 def shorten(parts: Parts, length: int) -> Parts:
-    """If the text is longer than this, leave out most of what is shared before each difference.
+    """Leave out most of what is shared before each difference, so that one is within `length`.
 
     >>> shorten(('["milk", "bread", "butter", "coffee", "tea", "', "jam", '"]'), 40)
     ('["milk", …, "tea", "', 'jam', '"]')
     """
-    if sum(map(len, parts)) <= length:
-        return parts
     short_parts = list(parts)
     for place in range(0, len(parts) - 1, 2):
         short_parts[place] = _without_middle(parts[place], context=length // 4)

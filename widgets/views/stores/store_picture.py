@@ -35,6 +35,7 @@ from widgets.views.stores.constants import (
     MAX_LISTED_SERVERS,
     NEWEST_HEADING,
     NO_KEYS,
+    OTHERS_LAG,
     SAME,
     SOME_HIDDEN_DIFFER,
     STALE,
@@ -45,8 +46,8 @@ from widgets.views.stores.store_columns import store_columns
 from widgets.views.stores.store_rows import KeyRow, StoreValue, heading, key_row, remark
 from widgets.views.stores.stores import StoreKeys
 
-Layout: TypeAlias = Literal["one column", "columns", "stacked"]
-"""While a run plays, columns for followers that merely lag don't count."""
+Layout: TypeAlias = Literal["no difference", "columns", "stacked"]
+"""How a table shows the stores. In the first, it may have columns for a passing lag too."""
 
 VALUES_SHARE = 0.55
 """If both keys and values are long, the values get this share of a table's width."""
@@ -157,11 +158,11 @@ class StorePictureLayout:
             needed_groups = all_groups[:1] + [
                 group for group in all_groups[1:] if troubled.intersection(group)
             ]
-        shown_groups = all_groups if self._fits(all_groups, lines=1) else needed_groups
+        shown_groups = all_groups if self._fits_without_wrapping(all_groups) else needed_groups
         if len(needed_groups) <= 1:
-            return "one column", shown_groups
+            return "no difference", shown_groups
         keeps_columns = previous == "columns" and self._has_room_for(needed_groups)
-        if keeps_columns or (previous != "stacked" and self._fits(needed_groups, VALUE_LINES)):
+        if keeps_columns or (previous != "stacked" and self._fits(needed_groups)):
             return "columns", shown_groups
         return "stacked", all_groups
 
@@ -182,8 +183,17 @@ class StorePictureLayout:
         _, column_px = self._widths(groups, is_stacked=False)
         return column_px >= MIN_COLUMN_EM * self._space.text_px - 1
 
-    def _fits(self, groups: list[list[ServerId]], lines: int) -> bool:
-        """Whether each differing value fits into this many lines of a column, with whole words."""
+    def _fits_without_wrapping(self, groups: list[list[ServerId]]) -> bool:
+        """Whether these columns leave all rows where one column has them."""
+        keys_px, column_px = self._widths(groups, is_stacked=False)
+        single_keys_px, _ = self._widths(groups[:1], is_stacked=False)
+        texts = [value["label"] for row in self._rows for value in row["values"]]
+        widths = [self._space.measure("", text) + 2 * PADDING_PX for text in texts]
+        widths += [self._padded_px(self._label(group)) for group in groups]
+        return keys_px == single_keys_px and max(widths, default=0) <= column_px
+
+    def _fits(self, groups: list[list[ServerId]]) -> bool:
+        """Whether each differing value fits into a few lines of a column, with whole words."""
         _, column_px = self._widths(groups, is_stacked=False)
         for row in self._rows:
             holders = self._holders(row, *groups)
@@ -191,7 +201,7 @@ class StorePictureLayout:
                 parts = row["values"][number]["parts"]
                 texts = self._wrap(parts, column_px)
                 has_whole_words = " ".join(texts).split() == "".join(parts).split()
-                if len(texts) > lines or not has_whole_words:
+                if len(texts) > VALUE_LINES or not has_whole_words:
                     return False
         return self._has_room_for(groups)
 
@@ -326,9 +336,10 @@ class StorePictureLayout:
 
     def _cut(self, parts: Parts, width_px: float, line_count: int) -> list[Parts]:
         """The parts of each line of a value. A long one is cut to show where it differs."""
-        visible_length = sum(map(len, self._wrap(parts, width_px)[:line_count]))
-        parts = shorten(parts, visible_length)
         texts = self._wrap(parts, width_px)
+        if len(texts) > line_count:
+            parts = shorten(parts, sum(map(len, texts[:line_count])))
+            texts = self._wrap(parts, width_px)
         if len(texts) > line_count:
             room_px = width_px - 2 * PADDING_PX
             texts = self._space.cut("".join(parts), room_px, line_count, is_bold=any(parts[1::2]))
@@ -378,8 +389,10 @@ class StorePictureLayout:
 
     def _headings(self, left: float) -> Iterator[Text]:
         diverged_servers = set(self._stores.servers_in("diverged"))
+        hides_lag = not self._is_busy and len(self._columns) == 1 < len(self._stores.groups)
         for column, group in enumerate(self._columns):
-            lines = self._space.wrap(self._label(group), self._column_px - PADDING_PX)
+            label = f"{self._label(group)} {OTHERS_LAG}" if hides_lag else self._label(group)
+            lines = self._space.wrap(label, self._column_px - PADDING_PX)
             colour = "bad" if diverged_servers.issuperset(group) else "ink"
             yield from self._texts(lines, left + self._column_left(column), 0, colour)
 

@@ -18,10 +18,10 @@ from widgets.views.stores.stores import StoreKeys
 LONGEST_LABEL = 400
 """Enough for three lines of a wide table."""
 
-LONGEST_WHOLE = 100
+SHORTENED_FROM = 100
 """Two longer values would overflow a docked table, so most of what they share is left out."""
 
-LONGEST_COMPARED = 2_000
+LONGEST_SEARCHED = 1_000
 """Longer values are first cut to where they differ, because finding all words takes too long."""
 
 LONGEST_BOLD = 24
@@ -33,8 +33,8 @@ class StoreValue(TypedDict):
 
     Attributes:
         label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
-        parts: What is shown instead beside the key's other values, or nothing if it has none. The
-            parts are alternately plain and bold (differing_words.py).
+        parts: What is shown instead if the key has other values too: alternately plain and bold
+            text (differing_words.py).
         detail: What a click shows, or None if the key is absent.
         is_disputed: Whether stores have diverged over this value and another. Either may be right.
     """
@@ -103,13 +103,17 @@ def _compare(values: list[str]) -> dict[str, Parts]:
     """The parts of each of these values, of a key whose stores differ."""
     fields = differing_fields(values)
     whole_texts = tuple(fields.get(value) or value_text(value) for value in values)
-    texts = [clip(text, LONGEST_COMPARED) for text in excerpts(whole_texts, LONGEST_COMPARED // 2)]
+    texts = [clip(text, LONGEST_SEARCHED) for text in excerpts(whole_texts, LONGEST_SEARCHED // 2)]
+    if len(values) == 1:  # The other stores lack the key.
+        (text,) = texts
+        parts: Parts = ("", text) if len(text) <= LONGEST_BOLD else (clip(text, LONGEST_LABEL),)
+        return {values[0]: parts}
     parts_by_value = {}
-    for value, text in zip(values, texts, strict=True):
-        others = [other for other in texts if other != text]
-        is_bold_alone = not others and len(text) <= LONGEST_BOLD
-        parts = ("", text) if is_bold_alone else differing_words(text, others)
-        parts_by_value[value] = clip_parts(shorten(parts, LONGEST_WHOLE), LONGEST_LABEL)
+    for place, value in enumerate(values):
+        parts = differing_words(texts[place], texts[:place] + texts[place + 1 :])
+        if max(map(len, texts)) > SHORTENED_FROM:
+            parts = shorten(parts, SHORTENED_FROM)
+        parts_by_value[value] = clip_parts(parts, LONGEST_LABEL)
     return parts_by_value
 
 

@@ -9,7 +9,10 @@ from raftcore import Cluster
 from widgets.figures.kv_store import Stores
 from widgets.figures.panels import PanelFigure
 from widgets.play.frame import Frame, LabState
+from widgets.view_data.shapes import Space
 from widgets.views.stores.kv_table import FIRST_REQUEST, KvTable
+from widgets.views.stores.store_picture import StorePictureLayout
+from widgets.views.stores.stores import StoreKeys
 
 FRAME_MS = 100
 NEWEST = []
@@ -139,3 +142,23 @@ def test_the_usual_lag_moves_nothing_in_a_playing_plot():
         boxes, *_, texts = plot.figure.data
         looks.add((texts.x, texts.y, boxes.marker.color))
     assert len(looks) == 1
+
+
+@pytest.mark.parametrize("width", [300, 360, 500])
+def test_a_single_write_moves_no_row_of_a_playing_plot_and_hides_no_server_in_silence(width: int):
+    cluster = Cluster(seed=3)
+    for key, value in {"a": "ada@example.org", "sensor/building7/room11/temp": 1, "x": 1}.items():
+        cluster.client().set(key, value)
+    cluster.run_for(200)
+    cluster.submit("SET x 2")
+    stores = StoreKeys()
+    rules = set()
+    for _ in range(40):
+        cluster.run_for(5)
+        stores.follow(cluster.view)
+        space = Space(width, 11, 12)
+        picture = StorePictureLayout(stores, space, previous_layout="no difference").picture
+        rules.add(tuple(box.top for box in picture.boxes if box.fill == "line"))
+        text = " ".join(text.words for text in picture.texts)
+        assert "lag" in text or all(name in text for name in cluster.server_ids)
+    assert len({tuple(top - tops[0] for top in tops) for tops in rules}) == 1

@@ -130,13 +130,14 @@ def with_logs(seed: int, logs: AnyLogs, config: Config, rules: Rules | None = No
     return cluster
 
 
-@public_function
+@takes_settings
 def by_hand(
     logs: AnyLogs,
     senders: Iterable[ServerId] = (),
     *,
     rules: Rules | None = None,
     entries_per_message: int = 64,
+    **settings: object,
 ) -> Cluster:
     """Create a cluster in which you start the elections and deliver the messages yourself.
 
@@ -148,6 +149,8 @@ def by_hand(
             100 simulated seconds.
         rules: Replacements for Raft's own rules.
         entries_per_message: The maximum number of entries in one AppendEntries.
+        **settings: Any settings, as for `Cluster`. With `no_op=False, client_sessions=False`, the
+            logs get only the entries that you submit, as in the paper's figures.
 
     Raises:
         ConfigError: An argument is invalid.
@@ -159,9 +162,8 @@ def by_hand(
         raise ConfigError(
             f"senders={short_repr(senders)} must be a list of servers, for example ['S1']"
         )
-    cluster = Cluster(
-        size, 1, replace(BY_HAND, max_entries_per_message=entries_per_message), rules, logs=logs
-    )
+    config = replace(BY_HAND, max_entries_per_message=entries_per_message)
+    cluster = Cluster(size, 1, with_settings(config, settings), rules, logs=logs)
     for sender in names:
         for target in cluster.server_ids:
             if target != sender:

@@ -50,7 +50,7 @@ def change_before_first_commit(me: NodeState, wanted: Configuration) -> str:
     """Why a membership change can't start. It need not wait for the leader's first commit."""
     objection = membership.why_no_change(me, wanted)
     # wrong: the change of an earlier leader may still be committed
-    return "" if objection == membership.no_commit_yet(me.id) else objection
+    return "" if objection == membership.no_commit_yet(me) else objection
 
 
 def either_majority(configuration: Configuration, agreeing: AbstractSet[ServerId]) -> bool:

@@ -49,7 +49,10 @@ def handle_request_vote_reply(me: NodeState, reply: RequestVoteReply) -> None:
 def start_leading(me: NodeState) -> None:
     """Become the leader and append a no-op entry (§8).
 
-    Committing that entry also commits the entries from earlier terms (§5.4.2).
+    Committing that entry also commits the entries from earlier terms (§5.4.2). With `no_op` off,
+    that is left to the next write, unless a membership change is waiting for it (§6).
     """
     me.become_leader()
-    me.log.append(Entry(me.current_term, at_ms=me.now_ms))
+    is_changing = me.configuration.is_joint or me.log.configuration_index > me.commit_index
+    if me.config.no_op or is_changing:
+        me.log.append(Entry(me.current_term, at_ms=me.now_ms))

@@ -8,7 +8,12 @@ from typing import Protocol, assert_never
 from raftcore.consensus.extensions import overload
 from raftcore.consensus.extensions.membership import start_change
 from raftcore.consensus.extensions.pre_vote import refuse_pre_vote, withdraw_pre_vote
-from raftcore.consensus.extensions.reads import confirm_rounds, start_early_reads, start_round
+from raftcore.consensus.extensions.reads import (
+    confirm_rounds,
+    omits_no_op,
+    start_early_reads,
+    start_round,
+)
 from raftcore.consensus.extensions.transfer import (
     mark_as_transferred,
     start_transfer,
@@ -28,7 +33,13 @@ from raftcore.vocabulary.extension_messages import (
     TimeoutNow,
 )
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest, RequestVote
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    Entry,
+    RequestVote,
+)
 from raftcore.vocabulary.reasons import Reason
 
 
@@ -81,11 +92,27 @@ def dispatch(node: HookedNode, stimulus: ExtensionRpc | Operation) -> None:
 # ---- leaders
 
 
-def on_elected(me: NodeState) -> None:
-    """Start the first heartbeat round. The messages with the no-op entry carry it."""
+def on_elected(node: HookedNode) -> None:
+    """Start the first heartbeat round. The messages with the no-op entry carry it, if there is one.
+
+    Otherwise the leader sends empty heartbeats at once (Figure 2, leaders).
+    """
+    me = node.state
     start_round(me)
     assert me.leader_state
     me.leader_state.round_is_sent = True
+    if omits_no_op(me):
+        node.send_heartbeats()
+
+
+def append_late_no_op(me: NodeState) -> None:
+    """Give a leader something to commit if a read waits for a commit in its term (§8).
+
+    During a transfer, a new entry would put the successor behind (thesis 3.10).
+    """
+    assert me.leader_state
+    if me.leader_state.early_reads and not me.leader_state.transfer and omits_no_op(me):
+        me.log.append(Entry(me.current_term, at_ms=me.now_ms))
 
 
 def is_cut_off(node: HookedNode) -> bool:
@@ -104,6 +131,7 @@ def before_heartbeats(node: HookedNode) -> None:
     start_round(me)
     if leader_state.transfer:
         node.rules.advance_transfer(me)
+    append_late_no_op(me)
     if leader_state.change or me.configuration.next_voters:
         _advance_change(node)
 

@@ -170,7 +170,7 @@ class RaftNode:
         me = self.state
         if me.role is CANDIDATE and me.is_quorum(me.votes):
             self.rules.start_leading(me)
-            hooks.on_elected(me)
+            hooks.on_elected(self)
             self.replicate()
             me.deadline_ms = me.now_ms + me.heartbeat_ms
 
@@ -209,6 +209,7 @@ class RaftNode:
             if reply:
                 me.send(request.client_id, reply)
         if me.leader_state:
+            hooks.append_late_no_op(me)
             if not me.leader_state.round_is_sent:  # a read is waiting for the new round
                 self.send_heartbeats()
             self.replicate()

@@ -2,7 +2,8 @@
 
 CHALLENGES, QUESTIONS and EXERCISES list everything available. `grade` gives points for a rule,
 `verify` for a challenge, `score` for predictions, and `grade_project` for a whole Raft, which
-`load_raft` reads from a file. The other names are for writing new ones.
+`load_raft` reads from a file. `can_arise` decides whether Raft can produce the logs of an exam
+problem. The other names are for writing new tasks.
 
 Only some of these names are stable; the others are provisional, and may change in a minor
 release. docs/use/reference/stability.md lists the stable ones.
@@ -14,6 +15,7 @@ from typing import TYPE_CHECKING
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.challenges.challenge import GoalMissed
 from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
+from raftcore.course.exams.answer import Possibility, can_arise
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report
 from raftcore.course.grading.exercise import PLAIN
 from raftcore.course.predictions import QUESTIONS, score
@@ -42,8 +44,10 @@ __all__ = [
     "GoalMissed",
     "Number",
     "Order",
+    "Possibility",
     "Report",
     "Several",
+    "can_arise",
     "check_criterion",
     "check_part",
     "cluster_with_leader",

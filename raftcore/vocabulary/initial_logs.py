@@ -90,8 +90,10 @@ def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, st
     have been elected.
     """
     terms_by_server = {
-        str(name): _terms_of(name, log, size) for name, log in _logs_by_name(logs).items()
+        str(name): parse_log(name, log, size) for name, log in _logs_by_name(logs).items()
     }
+    if contradiction := log_contradiction(terms_by_server):
+        raise ConfigError(contradiction)
     initial_term = int_argument("term", term)
     latest_log_term = max((log[-1] for log in terms_by_server.values() if log), default=0)
     if initial_term is None or not 0 <= initial_term <= LATEST_TERM:
@@ -105,7 +107,6 @@ def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, st
             f"term={initial_term} is earlier than term {latest_log_term} in the log of {name}; "
             "no server can be behind its log (§5.1)"
         )
-    _check_leaders(terms_by_server)
     texts = {name: " ".join(map(str, log)) for name, log in sorted(terms_by_server.items())}
     return texts, initial_term or latest_log_term
 
@@ -129,7 +130,7 @@ def _number_of(name: ServerId) -> int:
     return int(name[1:])
 
 
-def _terms_of(name: ServerId, log: object, size: int) -> list[Term]:
+def parse_log(name: ServerId, log: object, size: int) -> list[Term]:
     """Parse a server's log into the terms of its entries. Raises ConfigError."""
     if _number_of(name) > size:
         servers = "S1" if size == 1 else f"S1 to S{size}"
@@ -147,12 +148,6 @@ def _terms_of(name: ServerId, log: object, size: int) -> list[Term]:
     if len(terms) < len(numbers):
         requirement = f'the terms of its entries, from 1 to {LATEST_TERM:,}, for example "1 1 4"'
         raise ConfigError(f"the log of {name}, {short_repr(log)}, must be {requirement}")
-    for index, (previous_term, term) in enumerate(pairwise(terms), 2):
-        if term < previous_term:
-            raise ConfigError(
-                f"the log of {name} goes from term {previous_term} back to term {term} "
-                f"at index {index}; terms never decrease along a log (§5.3)"
-            )
     return terms
 
 
@@ -173,8 +168,20 @@ def _parse_number(word: str) -> int | None:
     return int(word) if is_short_number else None
 
 
-def _check_leaders(logs: Mapping[ServerId, list[Term]]) -> None:
-    """Raise ConfigError if two leaders must have appended the entries of one term.
+def log_contradiction(logs: Mapping[ServerId, Sequence[Term]]) -> str:
+    """Why no leaders can have written these logs, even if any server could be elected; or ""."""
+    for name, log in logs.items():
+        for index, (previous_term, term) in enumerate(pairwise(log), 2):
+            if term < previous_term:
+                return (
+                    f"the log of {name} goes from term {previous_term} back to term {term} "
+                    f"at index {index}; terms never decrease along a log (§5.3)"
+                )
+    return _two_leaders(logs)
+
+
+def _two_leaders(logs: Mapping[ServerId, Sequence[Term]]) -> str:
+    """Why two leaders must have appended the entries of one term, or "".
 
     All logs that have entries of a term must be equal before the first of these entries. It is
     enough to compare the index and the term of the entry just before it, since earlier terms have
@@ -190,14 +197,15 @@ def _check_leaders(logs: Mapping[ServerId, list[Term]]) -> None:
                 term, (name, prev_index, prev_term)
             )
             if (prev_index, prev_term) != (other_index, other_term):
-                raise ConfigError(
+                return (
                     f"{other_name} and {name} have different logs before their first entry "
                     f"of term {term}: "
                     f"{_describe(logs[other_name][:other_index])} "
                     f"and {_describe(log[:prev_index])}. "
                     "One leader appends all entries of a term, after its own log (§5.2, §5.3)"
                 )
+    return ""
 
 
-def _describe(terms: list[Term]) -> str:
+def _describe(terms: Sequence[Term]) -> str:
     return short_repr(" ".join(map(str, terms))) if terms else "an empty one"

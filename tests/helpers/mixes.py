@@ -77,6 +77,7 @@ _SETTING_VALUES = {
     "session_timeout_ms": [200, 1_000],
     "client_retry_ms": [100],
     "client_limit_ms": [400, 1_500],
+    "no_op": [False],
     "commands": [[add]],
     "rules": [bug.rules for bug in PLANTED_BUGS.values()],
     "checks": ["full"],

@@ -10,6 +10,7 @@ from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import Figure
 from widgets.figures.panels import cell_table, static_figure
 from widgets.figures.shapes_panel import ShapesPanel
+from widgets.play.frame_source import without_fates
 from widgets.text.commands import command_text
 from widgets.text.format import LONGEST
 from widgets.view_data.choices import chosen_indexes
@@ -24,7 +25,9 @@ COMPACT_LINES = 4
 
 
 @public_function
-def log_grid(run: Run, at_ms: float | None = None, *, indexes: range | None = None) -> Figure:
+def log_grid(
+    run: Run, at_ms: float | None = None, *, indexes: range | None = None, fates: bool = True
+) -> Figure:
     """Plot each server's log at one moment.
 
     The figure has a column for each index, and says which indexes it leaves out. If the whole log
@@ -43,11 +46,13 @@ def log_grid(run: Run, at_ms: float | None = None, *, indexes: range | None = No
         run: A cluster or a recording.
         at_ms: The moment, in simulated milliseconds. By default, the end of the run.
         indexes: The indexes to show, such as `range(20, 31)`. By default, the newest that fit.
+        fates: Whether to mark the entries that are safe or will be overwritten. Pass False for the
+            picture of an exam problem. This option is provisional.
 
     Raises:
         ConfigError: The run, the time or `indexes` is invalid.
     """
-    return static_figure(Logs(chosen_indexes(indexes)), run, at_ms)
+    return static_figure(Logs(chosen_indexes(indexes), fates=fates), run, at_ms)
 
 
 class LogCell(Struct, frozen=True):
@@ -69,12 +74,17 @@ class Logs(ShapesPanel):
 
     name = "logs"
 
-    def __init__(self, indexes: range | None = None, *, compact: bool = False) -> None:
+    def __init__(
+        self, indexes: range | None = None, *, compact: bool = False, fates: bool = True
+    ) -> None:
         super().__init__(COMPACT_LINES if compact else LINES)
         self._requested_indexes = indexes
+        self._shows_fates = fates
         self._visible_indexes = range(0)
 
     def picture(self, view: ClusterView, space: Space) -> Picture:
+        if not self._shows_fates:
+            view = without_fates(view)
         layout = LogPictureLayout(view, space, self._requested_indexes)
         self._visible_indexes = layout.indexes
         return layout.picture

@@ -7,6 +7,7 @@ faults. Whether an event is notable often depends on earlier ones, so small trac
 from bisect import bisect_left
 from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import chain
+from math import inf
 from typing import Literal, Self, TypeAlias, get_args
 
 from msgspec import Struct, field
@@ -96,13 +97,13 @@ class _InheritedEntries(Struct):
 
     committed: Index = 0
     """The highest index that any leader has committed. The inherited entries come after it."""
-    no_op: Index = 0
-    """The index of the leader's no-op, or 0 if it has none. The inherited entries precede it."""
+    first_own: Index = 0
+    """The index of the leader's first own entry, or 0 if it has none yet."""
     confirmed_index: dict[ServerId, Index] = field(default_factory=dict)
     """For each follower, the last inherited entry that it has confirmed."""
 
     def __contains__(self, index: Index) -> bool:
-        return self.committed < index < self.no_op
+        return self.committed < index < (self.first_own or inf)
 
     def record_copy(self, follower: ServerId, match_index: Index) -> bool:
         """Record a matchIndex, and return whether it newly confirms an inherited entry."""
@@ -113,7 +114,7 @@ class _InheritedEntries(Struct):
 
     def record_commit(self, index: Index) -> bool:
         """Record a leader's commit, and return whether inherited entries were waiting for it."""
-        were_waiting = (self.committed + 1) in self
+        were_waiting = self.committed + 1 < self.first_own
         self.committed = max(self.committed, index)
         return were_waiting
 
@@ -321,8 +322,7 @@ class NotableEvents(TraceReader[_Savepoint]):
             case events.EntriesAppended(server=server, first_index=index, entries=entries) if (
                 entries and server in context.leaderships.current
             ):
-                if entries[0].command is None:
-                    context.inherited.no_op = index
+                context.inherited.first_own = context.inherited.first_own or index
                 is_client_command = entries[-1].sequence_num > 0
                 return "copy" if is_client_command else None
             case events.ProgressChanged(follower=follower, match_index=index):

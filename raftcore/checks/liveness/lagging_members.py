@@ -1,7 +1,8 @@
 """What `Cluster.run_until_converged` waits for, and who keeps it waiting.
 
 It asks for more than the property Convergence, which excuses entries of earlier terms that a leader
-without a no-op can't commit (§5.4.2). A test that reads the stores needs those entries too.
+without a no-op can't commit (§5.4.2). A test that reads the stores needs those entries too,
+unless it has asked for such a leader with `no_op=False`.
 """
 
 from raftcore._support.reprs import short_repr
@@ -147,10 +148,27 @@ def _lagging_members(view: ClusterView, leader: ServerView) -> dict[ServerId, st
             lags[name] = f"does not follow {leader.id}"
         elif server.last_applied < last_index:
             lags[name] = f"has applied the log up to index {server.last_applied} of {last_index}"
+        elif _waits_for_write(view, leader) and not _has_whole_log(server, leader):
+            lags[name] = f"does not have all entries of {leader.id} yet"
     return lags
 
 
+def _waits_for_write(view: ClusterView, leader: ServerView) -> bool:
+    """Whether the leader can't commit anything before the next write, since `no_op` is off."""
+    last_term, _ = leader.log.end
+    return not view.config.no_op and not leader.node and last_term < leader.current_term
+
+
+def _has_whole_log(server: ServerView, leader: ServerView) -> bool:
+    progress = leader.progress.get(server.id)
+    return progress is None or progress.match_index >= leader.log.last_index
+
+
 def _index_to_apply(view: ClusterView, leader: ServerView) -> Index:
+    if _waits_for_write(view, leader):
+        # A member may know of a commit that the leader can't confirm. Its store then differs.
+        applied_indexes = [server.last_applied for server in _running_members(view, leader)]
+        return min(max([leader.commit_index, *applied_indexes]), leader.log.last_index)
     if leader.reports_log:
         return leader.log.last_index
     # A hidden log has at least the entries that any server knows to be committed (§5.4).

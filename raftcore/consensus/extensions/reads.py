@@ -55,6 +55,11 @@ def has_committed_in_its_term(me: NodeState) -> bool:
     return me.log.term_at(me.commit_index) == me.current_term
 
 
+def omits_no_op(me: NodeState) -> bool:
+    """Whether this leader has no entry of its own term yet, because `no_op` is off."""
+    return not me.config.no_op and me.log.last_term < me.current_term
+
+
 def holds_lease(me: NodeState, leader_state: LeaderState) -> bool:
     """Whether no other server can have been elected (thesis 6.4.1).
 

@@ -46,6 +46,7 @@ class Obstacle(Flag):
 
     OTHER_RAFT = auto()
     CUSTOM_RULES = auto()
+    MISSING_NO_OP = auto()
     FUTURE_FAULTS = auto()
     REGIONS = auto()
     TIMEOUTS = auto()
@@ -75,10 +76,12 @@ class Obstacle(Flag):
 
 
 # What interferes with a question that reads the state, watches the run, counts a majority, relies
-# on timely messages, expects the leader to stay, or states the election timers.
+# on timely messages, expects the leader to stay, or states the election timers. Votes don't
+# depend on what a leader does after its election.
 STATE = Obstacle.OTHER_RAFT
-RUN = STATE | Obstacle.CUSTOM_RULES | Obstacle.FUTURE_FAULTS
+RUN = STATE | Obstacle.CUSTOM_RULES | Obstacle.MISSING_NO_OP | Obstacle.FUTURE_FAULTS
 QUORUM = RUN | Obstacle.MEMBERSHIP_CHANGE | Obstacle.FAULTY_DISKS
+VOTES = QUORUM & ~Obstacle.MISSING_NO_OP
 TIMELY = (
     RUN
     | Obstacle.TIMEOUTS
@@ -120,8 +123,8 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
     partitions.late_commitment: STEADY | Obstacle.PARTIAL_CUTS | Obstacle.NON_VOTERS,
     partitions.disruption: STEADY,
     partitions.one_way_partition: STEADY,
-    safety.possible_leaders: QUORUM | Obstacle.LAST_MESSAGES,
-    safety.voters: QUORUM
+    safety.possible_leaders: VOTES | Obstacle.LAST_MESSAGES,
+    safety.voters: VOTES
     | Obstacle.LAST_MESSAGES
     | Obstacle.ELECTION
     | Obstacle.NON_VOTERS
@@ -257,6 +260,7 @@ def _run_findings(run: Cluster) -> Findings:
     return {
         Obstacle.OTHER_RAFT: (view.has_nodes, "other Rafts than the built-in one"),
         Obstacle.CUSTOM_RULES: (bool(view.replaced_rules), "custom rules"),
+        Obstacle.MISSING_NO_OP: (not run.config.no_op, "the setting no_op=False"),
         Obstacle.FUTURE_FAULTS: (
             is_scheduled or view.nemesis is not None,
             "a nemesis or scheduled actions",

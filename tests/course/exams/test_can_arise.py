@@ -1,0 +1,210 @@
+"""`can_arise` agrees with published answers, an independent model and real runs."""
+
+import json
+from itertools import combinations_with_replacement
+from random import Random
+
+import pytest
+from helpers.mentions import Mentions
+from helpers.paths import SHARED
+from helpers.samples import sample
+from helpers.seeds import seeds
+
+from raftcore import FIGURE_2, Cluster, ConfigError, ControlError
+from raftcore.actions import Crash, Partition
+from raftcore.course import Possibility, can_arise
+from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
+
+FOLDER = SHARED / "exams"
+needs_data = pytest.mark.skipif(
+    not FOLDER.is_dir(), reason="the exam problems were not found; set RAFT_LAB_DATA"
+)
+
+
+def named(logs: list) -> dict:
+    return {f"S{number}": log for number, log in enumerate(logs, 1)}
+
+
+def logs_of(cluster: Cluster) -> dict[str, list[int]]:
+    return {name: [entry.term for entry in server.log] for name, server in cluster.servers.items()}
+
+
+def check_run(answer: Possibility, logs: dict, term: int | None = None, leader: str | None = None):
+    """The run starts from nothing, ends as the problem says, and then stays so."""
+    cluster = answer.cluster
+    assert (dict(cluster.scenario.logs), cluster.scenario.term) == ({}, 0)
+    replay = Cluster.from_scenario(cluster.scenario)
+    replay.run_to(cluster.now_ms + 1_000)
+    for name, log in logs.items():
+        terms = list(map(int, log.split())) if isinstance(log, str) else log
+        assert terms in (None, logs_of(replay)[name])
+    assert term in (None, max(server.current_term for server in replay.servers.values()))
+    assert leader is None or replay.leader == leader
+    assert not replay.violations
+    assert not cluster.view.cut_ms
+    assert not cluster.view.pending
+
+
+@needs_data
+def test_published_problems_get_their_answers(subtests: pytest.Subtests):
+    for line in (FOLDER / "problems.jsonl").read_text(encoding="utf-8").splitlines():
+        problem = json.loads(line)
+        logs = named(problem["logs"])
+        given = problem.get("given", {})
+        with subtests.test(problem["id"]):
+            if problem["id"] == "ongaro-1-d":  # A log with a hole can't be typed.
+                with pytest.raises(ConfigError):
+                    can_arise(logs)
+                continue
+            answer = can_arise(logs, **given)
+            # The other kinds of problems show logs that are possible.
+            is_possible = problem["answer"] if problem["kind"] == "can these logs arise" else True
+            assert answer.possible is is_possible
+            if is_possible:
+                check_run(answer, logs, **given)
+            else:
+                assert "§" in answer.text
+
+
+def reachable_sets(name: str) -> set[tuple[tuple[int, ...], ...]]:
+    lines = (FOLDER / f"reachable_{name}.txt").read_text(encoding="utf-8").splitlines()
+    return {tuple(sorted(tuple(map(int, log)) for log in line.split(","))) for line in lines}
+
+
+@needs_data
+@pytest.mark.parametrize("name", ["3_servers_4_terms", "5_servers_3_terms"])
+def test_all_that_the_model_reaches_gets_a_yes(name: str):
+    for number, logs in enumerate(sorted(reachable_sets(name))):
+        shuffled_logs = named(Random(number).sample(logs, len(logs)))
+        assert can_arise(shuffled_logs).possible, logs
+    for logs in sample(sorted(reachable_sets(name)), every=25):
+        check_run(can_arise(named(logs)), named(list(map(list, logs))))
+
+
+@needs_data
+def test_short_logs_that_the_model_does_not_reach_by_term_4_get_no_yes():
+    reachable = reachable_sets("3_servers_4_terms")
+    all_logs = [
+        log for length in range(3) for log in combinations_with_replacement(range(1, 5), length)
+    ]
+    for logs in combinations_with_replacement(sorted(all_logs), 3):
+        assert can_arise(named(logs), term=4).possible is (logs in reachable), logs
+
+
+@pytest.mark.parametrize("seed", seeds(6, weekly=100))
+def test_no_state_of_a_random_run_gets_a_no(seed: int):
+    random = Random(seed)
+    size = random.choice([2, 3, 4, 5, 7])
+    cluster = Cluster(size, seed, FIGURE_2, no_op=seed % 2 == 0, max_entries_per_message=1)
+    cluster.start_workload(rate=3, clients=2)
+    cluster.start_nemesis(["crash", "partition"], every_ms=400, duration_ms=390)
+    for step in range(60):
+        cluster.run_for(70)
+        running_names = [name for name, server in cluster.servers.items() if server.alive]
+        # A crashed server may yet turn out to have lost what it had not synced.
+        logs = {
+            name: log if name in running_names and random.random() < 0.9 else None
+            for name, log in logs_of(cluster).items()
+        }
+        term = max(server.current_term for server in cluster.view.servers.values())
+        leaders = [it.id for it in cluster.view.leaders if it.current_term == term]
+        given = random.choice([{}, {"term": term or None}])
+        if leaders and random.random() < 0.7:
+            given["leader"] = leaders[0]
+        answer = can_arise(logs, **given)
+        assert answer.possible is not False, (logs, given)
+        if answer.possible and step % 15 == 14:
+            check_run(answer, logs, **given)
+
+
+@pytest.mark.parametrize(
+    "logs, given, facts",
+    [
+        (["1 3 2", None, None], {}, "S1 … term 3 … term 2 … §5.3"),
+        (["1 1 3", "1 2 3", None], {}, "S1 and S2 … term 3 … §5.3"),
+        (["1 4", "1", "1"], {"term": 3}, "S1 … term 4 … term 3 … §5.1"),
+        (
+            ["1 1", "1 1", "1 2"],
+            {"term": 2},
+            'term 2 … "1" … 2 of the 3 … §5.4.1 … "1 1" … to send',
+        ),
+        (["1 1", "1 2", "1 3"], {}, 'term 3 … "1" … 2 of the 3 … §5.4.1 … "1 1" … "1 2"'),
+        (["1 2", "1 2 2", "1"], {"term": 2, "leader": "S1"}, "S1 … term 2 … S2's entry 3 … §5.3"),
+        (["1", "1 2", "1 2"], {"term": 3, "leader": "S1"}, 'S1 … "1" … 2 of the 3 … §5.4.1'),
+        (["1", "1 2", "1 2"], {"leader": "S1"}, "term 2 … S1 … later term … §5.4.1"),
+    ],
+)
+def test_a_no_comes_with_its_proof(logs: list, given: dict, facts: str):
+    answer = can_arise(named(logs), **given)
+    assert answer.possible is False
+    assert not answer
+    assert repr(answer) == Mentions(facts)
+    with pytest.raises(ControlError):
+        _ = answer.cluster
+
+
+@pytest.mark.parametrize(
+    "logs, given",
+    [
+        (["1 1", "1 1", "1 2"], {}),
+        (["", "", ""], {}),
+        (["", "", ""], {"leader": "S2"}),
+        (["", None], {"term": 3}),
+        (["1 3 3"], {"term": 6}),
+        (["2 40", None, "2"], {"term": 45, "leader": "S2"}),
+        (["1 2", "1 2", "1"], {"term": 9}),
+        (list(FIGURE_7.values()), {"term": 8, "leader": "S1"}),
+    ],
+)
+def test_a_yes_comes_with_a_run(logs: list, given: dict):
+    check_run(can_arise(named(logs), **given), named(logs), **given)
+
+
+def test_figure_8_has_the_leaders_of_the_paper_and_few_faults():
+    answer = can_arise(FIGURE_8_C, term=4, leader="S1")
+    _, *lines = answer.text.splitlines()
+    assert lines == [
+        Mentions('Term 1 … all have "1"'),
+        Mentions('Term 2: S1 … "1 2"'),
+        Mentions('Term 3: S5 … S5 has "1 3"'),
+        Mentions('Term 4: S1 … "1 2 4"'),
+    ]
+    faults = [it for it in answer.cluster.scenario.actions if isinstance(it, Crash | Partition)]
+    assert len(faults) <= 4
+    assert answer.cluster.view.highest_commit == 1
+
+
+def test_the_run_takes_the_users_commands():
+    cluster = can_arise(named(["1", "1", "1"]), term=2, leader="S3").cluster
+    cluster.client("C2").set("city", "Oslo")
+    assert cluster.client("C2").get("city") == "Oslo"
+
+
+def test_logs_without_spaces_get_a_note():
+    assert "one entry of term 112" in can_arise(named(["112", "112", "11"])).text
+
+
+def test_without_a_run_or_a_proof_the_answer_is_unknown():
+    # These can arise by term 8, through an entry that is later overwritten everywhere.
+    answer = can_arise(named(["1", "1", "2", "3", "5 5", "5 6", "5"]))
+    assert answer.possible is None
+    with pytest.raises(ControlError, match="unknown"):
+        bool(answer)
+
+
+@pytest.mark.parametrize(
+    "logs, given",
+    [
+        ({"S1": "2 1", "S2": "1 x"}, {}),
+        ({"S1": "1", "S3": "1"}, {}),
+        ({"S1": "11122"}, {}),
+        ({}, {}),
+        (["1", "1"], {}),
+        ({"S1": "1"}, {"term": "2"}),
+        ({"S1": "1"}, {"term": 0}),
+        ({"S1": "1"}, {"leader": "S2"}),
+    ],
+)
+def test_a_typing_error_is_not_a_no(logs: dict, given: dict):
+    with pytest.raises(ConfigError):
+        can_arise(logs, **given)

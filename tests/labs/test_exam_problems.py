@@ -1,0 +1,49 @@
+"""What lab 17 says about its problems."""
+
+from helpers.notebooks import code_cells, names_after
+
+from raftcore import AppendEntries, Cluster
+from raftcore.checks import Fate, can_win, entry_fate
+from raftcore.course import can_arise
+from raftcore.vocabulary.events import EntriesAppended, MessageSent
+
+ARISE, STORY, WINNERS, SAFE, REPAIR, NEW_PROBLEM = code_cells("17_exam_problems.ipynb")
+
+
+def terms(cluster: Cluster, name: str) -> list[int]:
+    return [entry.term for entry in cluster.servers[name].log]
+
+
+def test_only_the_third_cluster_is_possible():
+    names = names_after(ARISE)
+    assert [can_arise(names[name]).possible for name in "abc"] == [False, False, True]
+
+
+def test_the_logs_of_all_other_problems_can_arise():
+    for code in (STORY, WINNERS, SAFE, REPAIR, NEW_PROBLEM):
+        assert can_arise(names_after(code)["logs"]).possible
+
+
+def test_s3_gets_the_entry_of_term_2_in_term_4():
+    trace = names_after(STORY)["cluster"].trace
+    *_, last = (it for it in trace if isinstance(it, EntriesAppended) and it.server == "S3")
+    assert (last.first_index, trace.view_at(last.at_ms).servers["S3"].current_term) == (2, 4)
+
+
+def test_s4_can_win_and_overwrites_an_entry_that_a_majority_has():
+    assert can_win(names_after(WINNERS)["cluster"].view) == ("S1", "S2", "S4")
+    cluster = names_after(SAFE)["cluster"]
+    fates = [entry_fate(cluster.view, "S1", index) for index in (1, 2, 3)]
+    assert fates == [Fate.SAFE, Fate.SAFE, Fate.OPEN]
+    cluster.time_out("S4")
+    cluster.run_for(500)
+    assert all(terms(cluster, name) == [1, 1, 3] for name in cluster.servers)
+
+
+def test_the_follower_is_repaired_and_nothing_is_committed():
+    cluster = names_after(REPAIR)["cluster"]
+    cluster.run_for(500)
+    sends = (it for it in cluster.trace if isinstance(it, MessageSent) and it.target == "S2")
+    requests = [it.message for it in sends if isinstance(it.message, AppendEntries)]
+    assert [(it.prev_log_index, it.prev_log_term) for it in requests][:2] == [(4, 4), (2, 1)]
+    assert (terms(cluster, "S2"), cluster.view.highest_commit) == ([1, 1, 4, 4], 0)

@@ -233,7 +233,7 @@ def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
     operation = view.pending.get(request.client_id)
     if operation is None:
         return view
-    operation = replace(operation, request_num=request.sequence_num)
+    operation = replace(operation, request_num=request.sequence_num, awaited=event.target)
     return replace(view, pending=view.pending.set(request.client_id, operation))
 
 
@@ -293,7 +293,10 @@ def _pending_after(
     elif event.target not in unanswered:
         unanswered = (*unanswered, event.target)
     latest = event if operation.needs(message.sequence_num) else operation.latest
-    operation = replace(operation, latest=latest, mode=mode, unanswered=unanswered)
+    awaited = operation.awaited
+    if latest is event and type(event) is ev.MessageDelivered and event.source == awaited:
+        awaited = None
+    operation = replace(operation, latest=latest, mode=mode, unanswered=unanswered, awaited=awaited)
     return view.pending.set(message.client_id, operation)
 
 

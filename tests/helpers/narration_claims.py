@@ -93,16 +93,35 @@ def counts(
     )
 
 
-def vote_decides(
-    scene: Scene, voter: str, what: str, name: str, count: str, then: str, term: str
-) -> bool:
-    server, votes = scene.after.servers[name], scene.votes(name, pre_vote=what == "pre-vote")
-    role = Role.LEADER if then == "leads" else Role.CANDIDATE
+def votes_elect(scene: Scene, name: str, term: str, voters: str, count: str) -> bool:
+    votes = scene.votes(name)
+    server = scene.after.servers[name]
     return (
-        (server.role, server.current_term) == (role, int(term))
+        scene.leads(name, term)
+        and set(re.findall(S, voters)) == votes.intersection(server.configuration.all_voters)
+        and counts(count, server, votes)
+    )
+
+
+def pre_vote_decides(scene: Scene, voter: str, name: str, count: str, term: str) -> bool:
+    server, votes = scene.after.servers[name], scene.votes(name, pre_vote=True)
+    return (
+        (server.role, server.current_term) == (Role.CANDIDATE, int(term))
         and voter in votes
         and counts(count, server, votes)
     )
+
+
+def waited_in_vain(scene: Scene, client: str, server: str) -> bool:
+    """Whether the client's previous request went to this server, and no reply to it has come."""
+    replied_nums = set()
+    for event in reversed(scene.trace[: scene.begin]):
+        is_delivery = isinstance(event, ev.MessageDelivered)
+        if is_delivery and (event.source, event.target) == (server, client):
+            replied_nums.add(event.message.sequence_num)
+        elif isinstance(event, ev.MessageSent) and event.source == client and not event.copy_of:
+            return event.target == server and event.message.sequence_num not in replied_nums
+    return False
 
 
 def vote_arrives(scene: Scene, voter: str, what: str, name: str, count: str) -> bool:
@@ -153,10 +172,9 @@ REFUSES_VOTE = rf"{S} refuses to (?:pre-)?vote for {S}"
 CONFIRMED = rf"\w+ majorit\w+ \({COUNT}\) \w+ confirmed (?:entry |entries \d+–){N}"
 
 CLAIMS: dict[str, Callable[..., object]] = {
-    (
-        rf"{S}'s (pre-vote|vote) reaches {S}: {COUNT}\. \3 (leads|becomes a "
-        rf"candidate in) term {N}\."
-    ): vote_decides,
+    rf"{S} leads term {N}, with the votes of (.*): {COUNT}\.": votes_elect,
+    rf"{S}'s pre-vote reaches {S}: {COUNT}\. \2 becomes a candidate in term {N}\.": pre_vote_decides,
+    rf"(\S+) gets no answer from {S} in time, so it tries \S+\.": waited_in_vain,
     rf"{S}'s (pre-vote|vote) reaches {S}: {COUNT}\.": vote_arrives,
     rf"(?:{S} is the only voter and needs no other vote\. )?{S} leads term {N}\.": (
         lambda s, alone, name, term: (
@@ -307,7 +325,7 @@ Sentences that no pattern matches say only what a single event says.
 def claims_of(text: str) -> list[tuple[str, tuple[str, ...]]]:
     """The forms that the sentence has, and the words in them."""
     sentence = re.sub(
-        r"(?: (?:Just before|At the same time): .*)? (?:§[\d.]+|Thesis [\d.]+|Figure 2)$",
+        r"(?: (?:Just before:|At the same time:|Also,) .*)? (?:§[\d.]+|Thesis [\d.]+|Figure 2)$",
         "",
         text,
     )

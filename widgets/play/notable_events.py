@@ -17,9 +17,9 @@ from raftcore.trace.faults import FAULT_EVENTS, FaultTracker
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, LeadershipTracker
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import actions, events
-from raftcore.vocabulary.basic_types import Index, Role, ServerId
+from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.messages import ClientReply
+from raftcore.vocabulary.messages import ClientReply, ClientRequest
 from raftcore.vocabulary.reasons import Reason
 from widgets.play.run_checker import ViolationReport
 from widgets.play.trace_reader import TraceReader
@@ -68,9 +68,7 @@ QUIET_ACTIONS = (
 
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)
 
-ROUTINE_EVENTS = frozenset(
-    {events.MessageDelivered, events.TimerSet, events.Synced, events.Applied, events.QuorumHeard}
-)
+ROUTINE_EVENTS = frozenset({events.TimerSet, events.Synced, events.Applied, events.QuorumHeard})
 """Frequent events that are never notable. Skipping them first makes Undo faster."""
 
 CATCH_UP_EVENTS = frozenset(
@@ -184,11 +182,32 @@ class _CatchUps(Struct):
         return append_event.at_ms == commit.at_ms and append_event.first_index <= commit.index
 
 
+class _Retries(Struct):
+    """Finds the requests that a client repeats because it got no reply."""
+
+    awaited: dict[ClientId, tuple[ServerId, int]] = field(default_factory=dict)
+    """For each client that waits for a reply, the server that it asked and the request's number."""
+
+    def record_request(self, send_event: events.MessageSent, request: ClientRequest) -> bool:
+        """Record a request, and return whether it repeats one that has no reply."""
+        if send_event.copy_of:
+            return False
+        _, awaited_num = self.awaited.get(send_event.source, ("", None))
+        self.awaited[send_event.source] = (send_event.target, request.sequence_num)
+        return request.sequence_num == awaited_num
+
+    def record_reply(self, delivery: events.MessageDelivered, reply: ClientReply) -> None:
+        if self.awaited.get(delivery.target) == (delivery.source, reply.sequence_num):
+            del self.awaited[delivery.target]
+
+
 class _Context(Struct):
     """The state from earlier events that decides whether the next event is notable."""
 
     faults: FaultTracker
     leaderships: LeadershipTracker = field(default_factory=LeadershipTracker)
+    non_followers: set[ServerId] = field(default_factory=set)
+    retries: _Retries = field(default_factory=_Retries)
     refused: dict[ServerId, Index] = field(default_factory=dict)
     """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
     inherited: _InheritedEntries = field(default_factory=_InheritedEntries)
@@ -206,7 +225,8 @@ class NotableEvents(TraceReader[_Savepoint]):
 
     Besides the types in KINDS, these are notable:
 
-    - Elections: a server becomes a candidate or the leader, or stops leading.
+    - Each change of role, and each new election (Figure 4).
+    - A client's retry after a timeout.
     - Refusals: of a vote, of a client that is redirected to the leader, and of AppendEntries (only
       the first of several equal ones in a row).
     - Four events of a write: the request, the leader's entry, the commit that answers the client,
@@ -253,6 +273,12 @@ class NotableEvents(TraceReader[_Savepoint]):
             if type(event) is events.MessageSent:  # nearly half of all events
                 if type(event.message) is ClientReply:
                     self._add_reply(event, event.message, position)
+                elif type(event.message) is ClientRequest:
+                    self._add_retry(event, event.message, position)
+                continue
+            if type(event) is events.MessageDelivered:
+                if type(event.message) is ClientReply:
+                    context.retries.record_reply(event, event.message)
                 continue
             if type(event) in LEADERSHIP_EVENTS:
                 self._absorb_role(event, position)
@@ -271,12 +297,16 @@ class NotableEvents(TraceReader[_Savepoint]):
                 self._add_fault(event, position)
 
     def _absorb_role(self, event: Event, position: int) -> None:
-        """Track the leaders, and add a candidacy, an election or a leader's stepping down."""
+        """Track the roles, and add a transition of Figure 4."""
+        assert isinstance(event, events.ServerEvent)
         context = self._context
-        is_election = type(event) is events.RoleChanged and (
-            event.role is not Role.FOLLOWER or event.server in context.leaderships.current
-        )
-        if is_election:
+        was_follower = event.server not in context.non_followers
+        is_follower = type(event) is not events.RoleChanged or event.role is Role.FOLLOWER
+        if is_follower:
+            context.non_followers.discard(event.server)
+        else:
+            context.non_followers.add(event.server)
+        if type(event) is events.RoleChanged and not (was_follower and is_follower):
             self._by_kind["election"].append(NotableEvent(position, event.at_ms, "election"))
         if context.leaderships.absorb(event):
             context.inherited = _InheritedEntries(context.inherited.committed)
@@ -339,6 +369,12 @@ class NotableEvents(TraceReader[_Savepoint]):
                 is_first_to_apply = context.write.record_follower_commit(index)
                 return "apply" if is_first_to_apply else None
         return None
+
+    def _add_retry(
+        self, send_event: events.MessageSent, request: ClientRequest, position: int
+    ) -> None:
+        if self._context.retries.record_request(send_event, request):
+            self._by_kind["request"].append(NotableEvent(position, send_event.at_ms, "request"))
 
     def _add_reply(self, send_event: events.MessageSent, reply: ClientReply, position: int) -> None:
         """Add a refusal that names the leader, or the commit that an answer follows from.

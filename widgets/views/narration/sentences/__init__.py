@@ -15,8 +15,9 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.actions import Crash, CreateServer, SetLink, Submit
+from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.wording import counted
+from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.commands import command_text, done_text
 from widgets.views.narration.sentences import (
     clients,
@@ -59,6 +60,7 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
     (events.RoleChanged, elections.election_started),
     (events.PreVoteStarted, elections.pre_vote_started),
     (events.PreVoteWithdrawn, elections.pre_vote_withdrawn),
+    (events.RoleChanged, elections.candidacy_lost),
     (events.Invoked, clients.invoked),
     (events.Acted, faults.acted),
     (events.TransferEnded, elections.transfer_ended),
@@ -66,6 +68,7 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
     (events.VoteGranted, elections.vote_given),
     (events.VoteCounted, elections.vote_counted),
     (events.Completed, clients.completed),
+    (events.MessageSent, clients.retried),
     (events.EntriesAppended, replication.appended),
     (events.ReadServed, clients.read_served),
     (events.ReadStarted, clients.read_started),
@@ -79,6 +82,13 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
     (events.MessageSent, deliveries.sent),
 )
 """In order of priority: the first function that returns a sentence narrates the moment."""
+
+
+NEW_ROLES = {
+    Role.FOLLOWER: "became a follower in term {}",
+    Role.CANDIDATE: "became a candidate in term {}",
+    Role.LEADER: "became the leader of term {}",
+}
 
 
 def beginning(view: ClusterView) -> Narration:
@@ -130,9 +140,7 @@ def _with_other_actions(text: str, moment: Moment) -> str:
         done_text(action) for action in named_actions if not isinstance(action, Submit)
     ]
     command_texts = [_submit_text(action) for action in named_actions if isinstance(action, Submit)]
-    match = CITATION.search(text)
-    citation = match[0] if match else ""
-    text = text.removesuffix(citation).removesuffix(".")
+    text, citation = _split_citation(text)
     if earlier_texts:
         text += f". Just before: {', '.join(earlier_texts)}"
     if command_texts:
@@ -141,6 +149,27 @@ def _with_other_actions(text: str, moment: Moment) -> str:
     if unnamed_count:
         text += f", and {counted(unnamed_count, 'more action')}"
     return f"{text}.{citation}"
+
+
+def _with_other_roles(narration: Narration, event: events.Event, moment: Moment) -> Narration:
+    """Add the changes of role that the narration of this event does not state (Figure 4)."""
+    clauses = []
+    for name, change in moment.role_changes().items():
+        # One sentence can be about several servers that become candidates together.
+        is_told = isinstance(event, events.RoleChanged) and name in narration.servers
+        if not (is_told and change == replace(event, server=name)):
+            clauses.append(f"{name} {NEW_ROLES[change.role].format(change.term)}")
+    if not clauses:
+        return narration
+    text, citation = _split_citation(narration.text)
+    return replace(narration, text=f"{text}. Also, {join_with_and(clauses)}.{citation}")
+
+
+def _split_citation(text: str) -> tuple[str, str]:
+    """The text without its last full stop, and the reference that follows it."""
+    match = CITATION.search(text)
+    citation = match[0] if match else ""
+    return text.removesuffix(citation).removesuffix("."), citation
 
 
 def _submit_text(action: Submit) -> str:
@@ -162,5 +191,5 @@ def _narrate_moment(moment: Moment) -> Narration | None:
             if type(event) is kind:
                 narration = sentence_of(event, EventContext(moment, place))
                 if narration is not None:
-                    return narration
+                    return _with_other_roles(narration, event, moment)
     return None

@@ -54,6 +54,21 @@ def invoked(event: events.Invoked, context: EventContext) -> Narration:
     return Narration(f"{text} §8", (event.client, request.target), request.id)
 
 
+def retried(event: events.MessageSent, context: EventContext) -> Narration | None:
+    """A client has waited in vain for a reply, and sends its request again."""
+    client = event.source
+    if not isinstance(event.message, ClientRequest) or event.copy_of or context.delivery(client):
+        return None
+    operation = context.before.pending.get(client)
+    if not operation or operation.request_num != event.message.sequence_num:
+        return None
+    if not operation.awaited:
+        return None
+    target = "again" if event.target == operation.awaited else event.target
+    text = f"{client} gets no answer from {operation.awaited} in time, so it tries {target}. §8"
+    return Narration(text, (client, event.target), event.id)
+
+
 def read_started(event: events.ReadStarted, context: EventContext) -> Narration | None:
     """A leader has to confirm its leadership before it answers a read."""
     if not context.after.uses("answer_read", "is_quorum"):

@@ -27,6 +27,7 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import counted
+from widgets.view_data.log_search import holds
 from widgets.text.commands import command_text
 from widgets.text.messages import message_name
 from widgets.views.narration.sentences.moment import EventContext, Narration
@@ -81,6 +82,8 @@ def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
     match message:
         case AppendEntries(entries=()) if _restarts_timer(context, target):
             return f"{source}'s heartbeat reaches {target}, which restarts its election timer."
+        case AppendEntries() if _has_all_entries(context, target, message):
+            return f"{target} already has the entries that {source} sent, and deletes nothing."
         case AppendEntriesReply() | InstallSnapshotReply():
             return _follower_reply(event, context)
         case RequestVoteReply(vote_granted=granted) | PreVoteReply(vote_granted=granted):
@@ -113,6 +116,16 @@ def _snapshot_arrival(
         if index <= receiver.commit_index:
             return f"{target} ignores {source}'s snapshot: it has already committed entry {index}."
     return f"A piece of {source}'s snapshot reaches {target}."
+
+
+def _has_all_entries(context: EventContext, server: str, message: AppendEntries) -> bool:
+    """Whether the message has entries, and none of them is new to the server (§5.3)."""
+    receiver = context.server(server)
+    if receiver.node or not message.entries or not context.before.uses("answer_append_entries"):
+        return False
+    last_index = message.prev_log_index + len(message.entries)
+    log = receiver.log
+    return holds(log, last_index) and log.term_at(last_index) == message.entries[-1].term
 
 
 def _restarts_timer(context: EventContext, server: str) -> bool:

@@ -27,9 +27,11 @@ def leader_elected(event: events.RoleChanged, context: EventContext) -> Narratio
         if winner.configuration.all_voters == (event.server,):
             sentence = f"{event.server} is the only voter and needs no other vote. {sentence}"
         return Narration(sentence, (event.server,))
-    votes = count_text(winner.configuration, winner.votes)
+    voters = [name for name in winner.configuration.all_voters if name in winner.votes]
+    count = count_text(winner.configuration, voters)
     return Narration(
-        f"{vote.voter}'s vote reaches {event.server}: {votes}. {sentence}",
+        f"{event.server} leads term {event.term}, with the votes of {join_with_and(voters)}: "
+        f"{count}. §5.2",
         (event.server, vote.voter),
     )
 
@@ -53,6 +55,23 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
             (name,),
         )
     return Narration(f"{name} steps down. §5.2", (name,))
+
+
+def candidacy_lost(event: events.RoleChanged, context: EventContext) -> Narration | None:
+    name = event.server
+    candidate = context.server(name)
+    if candidate.role is not Role.CANDIDATE or event.role is not Role.FOLLOWER:
+        return None
+    cause = context.delivery(name)
+    if event.term > candidate.current_term:
+        return _later_term(event, cause, consequence=", and becomes a follower")
+    for recognition in context.later(events.LeaderRecognized, name):
+        text = (
+            f"{name} learns that {recognition.leader} has won term {event.term}, and becomes a "
+            "follower. §5.2"
+        )
+        return Narration(text, (name, recognition.leader), cause.id if cause else 0)
+    return Narration(f"{name} stops campaigning, and becomes a follower. §5.2", (name,))
 
 
 def _later_term(
@@ -285,7 +304,7 @@ def leader_recognized(event: events.LeaderRecognized, context: EventContext) -> 
 
 
 def term_entered(event: events.RoleChanged, context: EventContext) -> Narration:
-    """A server has learned of a later term, or has given up its candidacy."""
+    """A follower has learned of a later term."""
     name = event.server
     cause = context.delivery(event.server)
     if event.term > context.server(name).current_term:

@@ -9,8 +9,8 @@ from msgspec import Struct
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.actions import Submit
-from raftcore.vocabulary.basic_types import Address, Index, ServerId
-from raftcore.vocabulary.events import Acted, AnyEvent, MessageDelivered
+from raftcore.vocabulary.basic_types import Address, Index, Role, ServerId
+from raftcore.vocabulary.events import Acted, AnyEvent, MessageDelivered, RoleChanged
 from raftcore.vocabulary.membership import Configuration
 from widgets.text.quorums import quorums, tally
 
@@ -53,6 +53,7 @@ class Moment:
         self.trace = trace
         self.end = end
         begin = max(trace.position_before(trace[end - 1].at_ms), end - MAX_EVENTS)
+        self._begin = begin
         actions = {
             position: event.action
             for position, event in enumerate(trace[begin:end], begin)
@@ -75,6 +76,16 @@ class Moment:
     def after(self) -> ClusterView:
         """The cluster after all these events."""
         return self.trace.view_after(self.end)
+
+    def role_changes(self) -> dict[ServerId, RoleChanged]:
+        """Each server's last transition of Figure 4 at this time, whichever action it follows."""
+        changes = {}
+        for position, event in enumerate(self.trace[self._begin : self.end], self._begin):
+            if type(event) is RoleChanged:
+                old_role = self.trace.view_after(position).servers[event.server].role
+                if event.role is not Role.FOLLOWER or old_role is not Role.FOLLOWER:
+                    changes[event.server] = event
+        return changes
 
 
 class EventContext:

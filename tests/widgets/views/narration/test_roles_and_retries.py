@@ -1,0 +1,115 @@
+"""Each arrow of Figure 4, and each timeout of a client, has a sentence and a stop for ‹ and ›."""
+
+import re
+from collections.abc import Iterator
+
+import pytest
+from helpers.mentions import Mentions
+from helpers.recorded_runs import every_run, run_of
+
+from raftcore import FIGURE_2, AppendEntries, Cluster
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary.events import Crashed, Halted, RoleChanged
+from widgets.play.notable_events import NotableEvents
+from widgets.views.narration.sentences import narrate
+
+ROLE_WORDS = {
+    "follower": "(?:a follower|followers|steps down)",
+    "candidate": "candidates? in term {term}",
+    "leader": "(?:leads|leader of) term {term}",
+}
+
+
+def stops(trace: Trace) -> dict[float, str]:
+    """The narration at each time at which ‹ and › stop."""
+    notable_events = NotableEvents(trace)
+    notable_events.update(len(trace))
+    times_ms = sorted({event.at_ms for event in notable_events.all()})
+    return {at_ms: narrate(trace, trace.position_at(at_ms)).text for at_ms in times_ms}
+
+
+def arrows(trace: Trace) -> Iterator[RoleChanged]:
+    """The transitions of Figure 4; of a server's simultaneous ones, only the last."""
+    roles: dict[str, str] = {}
+    changes = {}
+    for event in trace:
+        if isinstance(event, Crashed | Halted):
+            roles[event.server] = "follower"
+        elif isinstance(event, RoleChanged):
+            if {event.role, roles.get(event.server, "follower")} != {"follower"}:
+                changes[event.at_ms, event.server] = event
+            roles[event.server] = event.role
+    yield from changes.values()
+
+
+def check_arrows(trace: Trace) -> None:
+    texts = stops(trace)
+    for change in arrows(trace):
+        role = ROLE_WORDS[change.role].format(term=change.term)
+        assert re.search(rf"{change.server}\b[^.]* {role}\b", texts[change.at_ms]), change
+
+
+@pytest.mark.parametrize("seed", range(30, 40))
+def test_each_change_of_role_in_a_first_election_is_told(seed: int):
+    cluster = Cluster(size=5, seed=seed)
+    cluster.run_for(1_000)
+    check_arrows(cluster.trace)
+
+
+@pytest.mark.slow
+@every_run
+def test_each_change_of_role_in_a_random_run_is_told(seed: int):
+    check_arrows(run_of(seed).trace)
+
+
+def test_changes_of_role_are_told_although_an_action_follows_at_once():
+    cluster = Cluster(size=5, seed=34)
+    cluster.isolate(cluster.run_until_elected())
+    cluster.time_out(cluster.followers[0])
+    cluster.run_for(500)
+    check_arrows(cluster.trace)
+
+
+def test_a_won_election_names_its_voters():
+    cluster = Cluster(size=3, seed=1)
+    cluster.crash("S2")
+    cluster.time_out("S3")
+    cluster.run_for(100)
+    assert Mentions("S3 leads term 1 … S1 and S3 … 2 of 3") in stops(cluster.trace).values()
+
+
+def test_a_clients_timeout_is_told_with_both_servers():
+    cluster = Cluster(seed=1, config=FIGURE_2)
+    cluster.client("C1").set("x", 1)
+    cluster.run_for(100)
+    cluster.crash("S1")
+    retry_ms = cluster.now_ms + cluster.config.client_retry_ms
+    cluster.submit("SET x 2").result()
+    texts = stops(cluster.trace)
+    retries = {at_ms: text for at_ms, text in texts.items() if "no answer" in text}
+    assert list(retries) == [pytest.approx(retry_ms)]
+    assert list(retries.values()) == [Mentions("C1 … no answer from S1 … S5")]
+
+
+def test_a_late_append_entries_is_said_to_delete_nothing():
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("city", "Oslo")
+    cluster.run_until_converged()
+
+    def carriers() -> list[int]:
+        messages = cluster.view.messages.values()
+        return [it.id for it in messages if type(it.message) is AppendEntries and it.message.entries]
+
+    cluster.submit("SET city Bergen")
+    cluster.run_until(carriers)
+    late = carriers()[0]
+    follower = cluster.view.messages[late].target
+    cluster.hold_message(late)
+    cluster.client().set("city", "Rome")
+    cluster.run_until_converged()
+    cluster.run_for(1)
+    released_ms = cluster.now_ms
+    cluster.release_message(late)
+    cluster.run_for(1)
+    text = narrate(cluster.trace, cluster.trace.position_at(released_ms)).text
+    assert text == Mentions(f"{follower} already has … deletes nothing")

@@ -17,7 +17,13 @@ from raftcore.explain.connectivity import (
     majority_needed,
     why_stopped,
 )
-from raftcore.explain.diagnosis import Diagnosis, Outlook, diagnose, groups_between
+from raftcore.explain.diagnosis import (
+    Diagnosis,
+    Outlook,
+    diagnose,
+    groups_between,
+    heartbeats_prevent_election,
+)
 from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait, link_problem_of
 from raftcore.explain.remedies import delay_advice, remedy_text
 from raftcore.explain.short_timers import SHORT_TIMERS_TEXT, write_ms
@@ -41,6 +47,7 @@ _PREDICATES = {
     Kind.REMOVED_CANDIDATE: (
         "is outside the configuration, but can still start elections, which depose the leader"
     ),
+    Kind.LATER_TERM: "started a later term, which made {peer}, the last leader, step down",
     Kind.DISCONNECTED_CANDIDATE: (
         "can't hear {peer}, the last leader, and so started a later term, which makes a leader "
         "step down"
@@ -135,7 +142,9 @@ def _faults_text(view: ClusterView, diagnosis: Diagnosis) -> str:
     if links or configuration.is_joint or is_quorum(configuration, other_voters):
         in_time = in_time_suffix(view, view.servers.values())
         quorum = majority_needed(configuration)
-        return f"{text}, so no leader can get a majority ({quorum}){in_time}."
+        is_leader_in_the_way = heartbeats_prevent_election(view)
+        subject = f"{view.last_elected} can't" if is_leader_in_the_way else "no leader can"
+        return f"{text}, so {subject} get a majority ({quorum}){in_time}."
     if not other_voters:
         return f"{text}."
     return f"{text}. The remaining {_too_few(view, other_voters)}."

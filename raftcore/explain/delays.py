@@ -5,7 +5,11 @@ from collections.abc import Collection
 from msgspec.structs import replace
 
 from raftcore.explain.connectivity import is_running, missing_voters, reachable_voters
-from raftcore.explain.disruption import disconnected_candidates, disruptive_servers
+from raftcore.explain.disruption import (
+    deposing_servers,
+    disconnected_candidates,
+    disruptive_servers,
+)
 from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait
 from raftcore.explain.queues import is_catch_up_limited, longest_queue
 from raftcore.explain.short_timers import longer_timers
@@ -100,7 +104,7 @@ def _election_delays(view: ClusterView) -> list[Obstacle]:
         rate = view.servers[name].clock_rate
         if abs(rate - 1) > view.config.max_clock_drift:
             obstacles.append(Obstacle(Kind.WRONG_CLOCK, name, amount=rate))
-    return obstacles + disconnected_candidates(view)
+    return obstacles + (disconnected_candidates(view) or deposing_servers(view))
 
 
 def _is_syncing(server: ServerView) -> bool:

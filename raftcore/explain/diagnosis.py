@@ -19,6 +19,7 @@ from raftcore.explain.connectivity import (
     may_campaign,
     missing_voters,
     reachable_voters,
+    voters_for,
 )
 from raftcore.explain.delays import find_delays, unfit_settings
 from raftcore.explain.obstacles import (
@@ -140,12 +141,11 @@ def _supporters(view: ClusterView, server: ServerView) -> set[ServerId]:
     if server.role is not LEADER and heartbeats_prevent_election(view):
         return set()
     compares_logs = view.reports_logs and view.uses("answer_request_vote")
+    voters = voters_for(view, server) if compares_logs else set(view.servers)
     names = set()
     for name in server.configuration.all_voters:
-        voter = view.servers[name]
-        follows = server.role is LEADER and voter.current_term <= server.current_term
-        is_ahead = compares_logs and voter.log.end > server.log.end
-        if is_connected(view, server.id, name) and (follows or not is_ahead):
+        follows = server.role is LEADER and view.servers[name].current_term <= server.current_term
+        if is_connected(view, server.id, name) and (follows or name in voters):
             names.add(name)
     return names
 
@@ -227,6 +227,7 @@ def _without_majority(view: ClusterView, wait: Wait) -> Diagnosis:
     elif not all(repair.heals for repair in repairs):
         obstacles += _dividing_links(view, [name for name in voters if name not in stopped_names])
     elif _smallest_restarts(view, ()):  # Restarts would give a leader that a party can't reach.
+        obstacles += _dividing_links(view, sorted(running_voters))
         obstacles += _broken_links(view, wait.parties, voters)
     else:
         obstacles += _dividing_links(view, voters)
@@ -284,6 +285,8 @@ def _is_unchallenged(view: ClusterView, server: ServerView) -> bool:
 def _dividing_links(view: ClusterView, servers: Sequence[ServerId]) -> list[Obstacle]:
     """The broken links among these servers, except those within a group that is too small."""
     links = [link for link in _broken_links(view, servers, servers) if link.address < link.peer]
+    if heartbeats_prevent_election(view):  # No other server needs its links.
+        return [link for link in links if view.last_elected in (link.address, link.peer)]
     for group in groups_between(servers, links):
         if not is_quorum(view.configuration, group):
             links = [link for link in links if not {link.address, link.peer}.issubset(group)]

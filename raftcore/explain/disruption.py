@@ -1,10 +1,6 @@
 """Finds servers whose elections depose the leaders of the cluster (thesis 4.2.3)."""
 
-from raftcore.explain.connectivity import (
-    has_enough_support,
-    is_running,
-    reachable_voters,
-)
+from raftcore.explain.connectivity import has_enough_support, is_running, reachable_voters
 from raftcore.explain.eligible_leaders import has_disruptive_server
 from raftcore.explain.obstacles import Kind, Obstacle
 from raftcore.trace.view import ClusterView, ServerView
@@ -41,6 +37,12 @@ def disconnected_candidates(view: ClusterView) -> list[Obstacle]:
         if is_rival and is_heard and (leader.id, server.id) in view.cut_ms:
             obstacles.append(Obstacle(Kind.DISCONNECTED_CANDIDATE, server.id, leader.id))
     return obstacles
+
+
+def deposing_servers(view: ClusterView) -> list[Obstacle]:
+    """The members whose later term has deposed the last leader."""
+    names = [name for name in view.deposed_by if name in view.configuration.members]
+    return [Obstacle(Kind.LATER_TERM, name, view.last_elected or "") for name in names]
 
 
 def _disrupts(view: ClusterView, server: ServerView) -> bool:

@@ -10,12 +10,12 @@ identified by its index and term. A "holder" is a server whose log has the entry
 from enum import StrEnum
 
 from raftcore._support.reprs import short_repr
-from raftcore.explain.connectivity import has_enough_support
+from raftcore.explain.connectivity import has_enough_support, voters_for
+from raftcore.explain.eligible_leaders import has_quorum_from
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.quorum import is_quorum, possible_voters
 from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.wording import join_with_and
 
@@ -168,13 +168,7 @@ def _holds(server: ServerView, index: Index, term: Term) -> bool:
 def _electable_servers(view: ClusterView) -> list[ServerView]:
     """The servers whose logs a quorum would find up to date, once all faults are repaired."""
     servers = view.servers.values()
-    log_ends = {server.id: server.log.end for server in servers}
-    electable_servers = []
-    for server in servers:
-        votes = possible_voters(server.id, log_ends)
-        if server.id in server.configuration.all_voters and is_quorum(server.configuration, votes):
-            electable_servers.append(server)
-    return electable_servers
+    return [server for server in servers if has_quorum_from(server, voters_for(view, server))]
 
 
 def _electable_holders(view: ClusterView, index: Index, term: Term) -> list[ServerView]:

@@ -53,6 +53,7 @@ class Kind(Enum):
     DATA_QUEUE = auto()  # a send queue that heartbeats overtake
     REMOVED_CANDIDATE = auto()
     DISCONNECTED_CANDIDATE = auto()
+    LATER_TERM = auto()
     ELECTION_TIMING = auto()
     REGION_TIMING = auto()
 

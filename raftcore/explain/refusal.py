@@ -22,7 +22,7 @@ _VOTE_SENTENCES = {
     Reason.UNKNOWN: _UNKNOWN_SENTENCE,
     Reason.STALE_TERM: "{server} is in a later term than the election. §5.1",
     Reason.ALREADY_VOTED: (
-        "{server} has already voted for another candidate in term {term}; "
+        "{server} has already voted in term {term}, for itself or another candidate; "
         "a second vote could elect two leaders. §5.2"
     ),
     Reason.LOG_BEHIND: (
@@ -39,7 +39,7 @@ _VOTE_SENTENCES = {
 _VOTE_PREDICATES = {
     Reason.UNKNOWN: "refused without reporting why",
     Reason.STALE_TERM: "refused because of a later term",
-    Reason.ALREADY_VOTED: "refused after voting for another candidate",
+    Reason.ALREADY_VOTED: "refused because of an earlier vote in this term",
     Reason.LOG_BEHIND: "refused because of a more up-to-date log",
     Reason.LEADER_HEARD: (
         "refused after leading, hearing from a leader or starting within the shortest election "

@@ -36,9 +36,7 @@ def delay_advice(view: ClusterView, diagnosis: Diagnosis) -> str:
     """Sentences on the settings that would shorten the wait, or ""."""
     obstacles = {obstacle.kind: obstacle for obstacle in diagnosis.obstacles}
     sentences = []
-    if (
-        Kind.REMOVED_CANDIDATE in obstacles
-    ):  # Each new leader resends data, so the load may be fine.
+    if Kind.REMOVED_CANDIDATE in obstacles:  # New leaders resend data, so the load may be fine.
         sentences.append("Crash a removed server, or turn on pre_vote.")
     elif queue := obstacles.get(Kind.QUEUE) or obstacles.get(Kind.DATA_QUEUE):
         sentences.append(queue_advice(view, queue))

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
-from raftcore.explain.connectivity import has_enough_support, is_running, may_campaign
+from raftcore.explain.connectivity import has_enough_support, is_running, may_campaign, voters_for
 from raftcore.explain.eligible_leaders import eligible_leaders
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
@@ -91,15 +91,12 @@ def _might_win(
     votes = {server.id}
     if is_candidate:
         votes.update(server.granted)
+    agreeing_names = voters_for(view, server).union(changing_servers)
     for voter in view.servers.values():
         # a candidate's request may have arrived before the link was cut
         is_asked = is_candidate or (server.id, voter.id) not in view.cut_ms
         can_answer = is_running(voter) and (voter.id, server.id) not in view.cut_ms
-        may_agree = (
-            server.id in changing_servers
-            or voter.id in changing_servers
-            or voter.log.end <= server.log.end
-        )
+        may_agree = server.id in changing_servers or voter.id in agreeing_names
         if is_asked and can_answer and may_agree:
             votes.add(voter.id)
     return may_campaign(server) and is_quorum(server.configuration, votes)

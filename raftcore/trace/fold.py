@@ -35,7 +35,15 @@ from raftcore.vocabulary.actions import (
     StopWorkload,
     SwapRules,
 )
-from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, Index, ServerId, Term
+from raftcore.vocabulary.basic_types import (
+    CANDIDATE,
+    LEADER,
+    Address,
+    ClientId,
+    Index,
+    ServerId,
+    Term,
+)
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import CustomRule
@@ -188,9 +196,18 @@ _change_role = _of_server(SERVER_FOLDS[ev.RoleChanged])
 
 
 def _role_changed(view: ClusterView, event: ev.RoleChanged) -> ClusterView:
+    was_leading = view.servers[event.server].role is LEADER and event.server == view.last_elected
     view = _change_role(view, event)
     if event.role is LEADER and event.term >= view.last_elected_term:
-        return replace(view, last_elected=event.server, last_elected_term=event.term)
+        return replace(view, last_elected=event.server, last_elected_term=event.term, deposed_by=())
+    if was_leading and event.term > view.last_elected_term:
+        candidates = tuple(
+            name
+            for name, server in view.servers.items()
+            if (server.role, server.current_term) == (CANDIDATE, event.term)
+            and (name, event.server) not in view.cut_ms
+        )
+        return replace(view, deposed_by=candidates)
     return view
 
 

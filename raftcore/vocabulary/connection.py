@@ -2,7 +2,7 @@
 
 A server is connected to a peer if its requests and the peer's replies usually arrive within an
 election timeout (§5.6). Over a slow or lossy link some messages still arrive, so an entry may be
-committed late. Only a cut link makes that impossible.
+committed late. Only a cut link or total loss makes that impossible.
 """
 
 import math
@@ -47,7 +47,7 @@ def link_problem(
     """
     request_link = request_link or config.healthy_link
     reply_link = reply_link or config.healthy_link
-    if not request_link.carries or not reply_link.carries:
+    if not request_link.up or not reply_link.up:
         return LinkProblem.CUT
     if _is_late(config, distance_ms + _median_delay_ms(config, request_link), peer_clock_rate):
         return LinkProblem.SLOW

@@ -115,9 +115,7 @@ def test_a_joint_configuration_needs_two_majorities() -> None:
     cluster.partition(["S1", "S2", "S3"])
     cluster.run_for(60)
     sentence = why_not_committed(cluster.view, cluster.view.servers["S1"].configuration_index)
-    assert sentence == Mentions(
-        "2 of 3 (S1 S2 S3) and 2 of 3 (S1 S4 S5) … only S1, S2 and S3 … stored"
-    )
+    assert sentence == Mentions("2 of 3 old and 2 of 3 new voters … only S1, S2 and S3 … stored")
     assert sentence == Mentions("S1, S2 and S3 … cut off")
     assert sentence.endswith("§6")
 

@@ -97,7 +97,7 @@ def test_in_a_joint_configuration_only_the_group_without_a_majority_is_named() -
     for name in ("S1", "S4", "S5"):
         cluster.crash(name)
     assert why_no_leader(cluster.view) == Mentions(
-        "S4 and S5 … crashed … 2 of 3 (S1 S2 S3) and 2 of 3 (S3 S4 S5) … §5.2"
+        "S4 and S5 … crashed … 2 of 3 old and 2 of 3 new voters … §5.2"
     )
 
 

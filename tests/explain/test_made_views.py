@@ -54,7 +54,7 @@ def sent(message: Message, number: int = 1, source: str = "S2", target: str = "S
     [
         (
             VoteDenied(1.0, "S2", "S1", 4, Reason.ALREADY_VOTED),
-            "S2 … voted … another candidate … term 4 … vote",
+            "S2 … voted … term 4 … itself or another … vote",
         ),
         (
             AppendRefused(1.0, "S2", "S1", 4, 7, Reason.LOG_CONFLICT),
@@ -68,7 +68,7 @@ def sent(message: Message, number: int = 1, source: str = "S2", target: str = "S
         ),
         (
             sent(RequestVoteReply(4, "S2", False, Reason.ALREADY_VOTED)),
-            "S2 … voted … another candidate … term 4 … vote",
+            "S2 … voted … term 4 … itself or another … vote",
         ),
         (
             sent(RequestVoteReply(4, "S2", False, Reason.LOG_BEHIND)),
@@ -76,7 +76,7 @@ def sent(message: Message, number: int = 1, source: str = "S2", target: str = "S
         ),
         (
             sent(PreVoteReply(4, 5, "S2", False, Reason.ALREADY_VOTED)),
-            "S2 … voted … another candidate … term 5 … vote",
+            "S2 … voted … term 5 … itself or another … vote",
         ),
         (
             sent(PreVoteReply(4, 5, "S2", False, Reason.LOG_BEHIND)),

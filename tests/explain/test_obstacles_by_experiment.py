@@ -1,17 +1,22 @@
 """Forks show which repairs end a wait, and the diagnosis names those faults and no others.
 
 A wait lasts if it is not over after 3 s in an untouched fork. A fault is a cause if it belongs to a
-minimal set of faults whose repair ends the wait, and is innocent otherwise.
+minimal set of faults whose repair ends the wait, and is innocent otherwise. Forks also check the
+other claims in the answers of Why?.
 """
 
+import re
 from collections.abc import Callable, Collection, Iterator
 from itertools import combinations, product
+from math import ceil
 from random import Random
 from typing import NamedTuple
 
+import pytest
 from helpers.samples import sample
 
 from raftcore import Cluster
+from raftcore.checks import why_no_leader, why_not_committed, why_pending
 from raftcore.explain.commit import entry_wait
 from raftcore.explain.diagnosis import Diagnosis, Outlook, Repair, diagnose
 from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait
@@ -30,6 +35,13 @@ class Fault(NamedTuple):
         if obstacle.kind is Kind.STOPPED:
             return not self.links and self.arguments == (obstacle.address,)
         return frozenset((obstacle.address, obstacle.peer)) in self.links
+
+    def inject(self, cluster: Cluster) -> None:
+        if self.method == "one_way":
+            for source, target in product(*self.arguments):
+                cluster.set_link(source, target, up=False)
+        else:
+            getattr(cluster, self.method)(*self.arguments)
 
 
 class Trial(NamedTuple):
@@ -50,7 +62,7 @@ def links(side: list[str], other_side: list[str]) -> frozenset[frozenset[str]]:
 
 def choose_faults(random: Random, servers: list[str], leader: str) -> Iterator[Fault]:
     methods = ["partition", "partition", "crash", "crash", "crash", "pause", "isolate", "cut"]
-    methods = random.sample(methods, random.randint(1, 3))
+    methods = random.sample([*methods, "one_way", "one_way"], random.randint(1, 3))
     targets = random.sample(servers, len(servers))
     if random.random() < 0.4:  # People aim at the leader.
         targets.sort(key=lambda name: name != leader)
@@ -65,6 +77,10 @@ def choose_faults(random: Random, servers: list[str], leader: str) -> Iterator[F
         if method == "cut":
             peer = random.choice([*peers, "C1"])
             yield Fault(method, (name, peer), links([name], [peer]))
+        elif method == "one_way":
+            peers = random.choice([peers, peers, random.sample(peers, 1)])
+            ends = random.sample([(name,), tuple(peers)], 2)
+            yield Fault(method, tuple(ends), links([name], peers))
         else:
             yield Fault(method, (name,), links([name], peers if method == "isolate" else []))
 
@@ -79,19 +95,21 @@ def faulty_cluster(seed: int, random: Random) -> tuple[Cluster, list[Fault]]:
         cluster.submit(command)
         cluster.run_for(random.randint(1, 55))
     for fault in faults:
-        getattr(cluster, fault.method)(*fault.arguments)
+        fault.inject(cluster)
     if not is_under_way:
         cluster.run_for(random.choice([0, 100, 700]))
         cluster.submit(command)
     return cluster, faults
 
 
-def waits(view: ClusterView) -> Iterator[tuple[Wait, Condition]]:
-    """What a user could ask about now, each with the condition that ends it."""
+def waits(view: ClusterView) -> Iterator[tuple[Wait, Condition, str]]:
+    """What a user could ask about now, each with the condition that ends it, and the answer."""
     if operation := view.pending.get("C1"):
-        yield operation_wait(view, operation), lambda later_view: not later_view.pending
+        answer = why_pending(view, operation)
+        yield operation_wait(view, operation), lambda later_view: not later_view.pending, answer
     if view.leader is None:
-        yield Wait(Need.HEARTBEATS), lambda later_view: later_view.leader is not None
+        answer = why_no_leader(view)
+        yield Wait(Need.HEARTBEATS), lambda later_view: later_view.leader is not None, answer
     holders = [server for server in view.leaders if server.log.last_index > server.commit_index]
     if holders:
         term, index = holders[0].log.end
@@ -101,7 +119,8 @@ def waits(view: ClusterView) -> Iterator[tuple[Wait, Condition]]:
             is_uncommitted = holder.commit_index < index <= holder.log.last_index
             return not is_uncommitted or holder.log.term_at(index) != term
 
-        yield entry_wait(view, holders[0], index), is_settled
+        answer = why_not_committed(view, index, holders[0].id)
+        yield entry_wait(view, holders[0], index), is_settled, answer
 
 
 def ends(fork: Cluster, is_over: Condition) -> bool:
@@ -149,7 +168,7 @@ def lasting_waits(seed: int) -> Iterator[Trial]:
     cluster, faults = faulty_cluster(seed, random)
     for gap_ms in ((1, 60), (100, 400), (500, 1_000)):
         cluster.run_for(random.randint(*gap_ms))
-        for wait, is_over in waits(cluster.view):
+        for wait, is_over, _ in waits(cluster.view):
             diagnosis = diagnose(cluster.view, wait)
             if ends(cluster.fork(), is_over):
                 is_hopeless = diagnosis.outlook is Outlook.NO_MAJORITY or diagnosis.minority
@@ -165,5 +184,93 @@ def test_a_lasting_wait_has_a_true_cause_and_the_advised_repairs_end_it() -> Non
     trials = [trial for seed in seeds for trial in lasting_waits(seed)]
     assert trials
     assert not [trial for trial in trials if not any(trial.verdicts)]
-    false_accusations = [trial for trial in trials if not all(trial.verdicts)]
-    assert len(false_accusations) <= len(trials) / 100, false_accusations
+    # A second fault of the links may be named with the cause.
+    seeds_with_innocent_faults = {trial.seed for trial in trials if not all(trial.verdicts)}
+    assert len(seeds_with_innocent_faults) <= ceil(len(seeds) / 100)
+
+
+# ---- the other claims of an answer
+
+
+def with_transfer(cluster: Cluster, random: Random) -> None:
+    target = random.choice(cluster.followers)
+    random.choice([cluster.crash, cluster.pause, cluster.isolate])(target)
+    cluster.transfer_leadership(target)
+
+
+def with_total_loss(cluster: Cluster, random: Random) -> None:
+    if random.random() < 0.5:
+        cluster.set_config(loss=1)
+    else:
+        for follower in cluster.followers:
+            cluster.set_link(follower, cluster.view.last_elected, loss=1)
+
+
+def with_returning_follower(cluster: Cluster, random: Random) -> None:
+    cluster.isolate(random.choice(cluster.followers))
+    cluster.run_for(random.randint(100, 1_500))
+    cluster.heal()
+
+
+def with_one_way_cut(cluster: Cluster, random: Random) -> None:
+    name = random.choice([cluster.leader, cluster.leader, cluster.followers[0]])
+    peers = tuple(peer for peer in cluster.server_ids if peer != name)
+    Fault("one_way", tuple(random.sample([(name,), peers], 2)), frozenset()).inject(cluster)
+
+
+def troubled_cluster(seed: int, random: Random) -> Cluster:
+    troubles = [with_transfer, with_total_loss, with_returning_follower, with_one_way_cut]
+    if seed % 2:
+        return faulty_cluster(seed, random)[0]
+    cluster = Cluster(size=random.choice([3, 5]), seed=seed, checks=False)
+    cluster.client("C1").set("x", 1)
+    cluster.run_until_converged()
+    troubles[seed // 2 % len(troubles)](cluster, random)
+    cluster.submit("SET x 2")
+    return cluster
+
+
+def can_lead_after_timeout(cluster: Cluster, name: str) -> bool:
+    """Whether the server commits an entry of a new term if its timer runs out now."""
+    server = cluster.servers[name]
+    if not server.alive or server.paused or server.role == "leader":
+        return False
+    fork = cluster.fork()
+    fork.time_out(name)
+    fork.run_for(140)
+    server = fork.servers[name]
+    return server.role == "leader" and server.commit_index == server.last_index
+
+
+def false_claims(cluster: Cluster, answer: str, is_over: Condition) -> Iterator[str]:
+    view = cluster.view
+    if "no leader can get" in answer:
+        yield from (f"{name} can" for name in view.servers if can_lead_after_timeout(cluster, name))
+    if re.search("once you|won't help|After Heal", answer) and ends(cluster.fork(), is_over):
+        yield "no repair is needed"
+    if re.search("cut link|cut off", answer) and not view.cut_ms:
+        yield "no link is cut"
+    if holders := re.search(r"the command \(entry \d+\): only (.*?) ha", answer):
+        command = view.pending["C1"].command
+        for name, server in cluster.servers.items():
+            stored_entries = server.log[: view.servers[name].synced_index]
+            if name not in holders[1] and any(it.command == command for it in stored_entries):
+                yield f"{name} has the command"
+    if (leader := re.search(r"(S\d) refuses commands", answer)) and not view.servers[
+        leader[1]
+    ].transfer:
+        yield "there is no transfer"
+
+
+@pytest.mark.parametrize("first_seed", sample(range(6_000, 6_320, 16), every=10))
+def test_each_claim_of_an_answer_is_true(first_seed: int) -> None:
+    mistakes = []
+    for seed in range(first_seed, first_seed + 16):
+        random = Random(seed)
+        cluster = troubled_cluster(seed, random)
+        for gap_ms in ((1, 60), (30, 100), (100, 400), (500, 1_000)):
+            cluster.run_for(random.randint(*gap_ms))
+            for _, is_over, answer in waits(cluster.view):
+                claims = false_claims(cluster, answer, is_over)
+                mistakes += [f"seed {seed}: {claim}: {answer}" for claim in claims]
+    assert not mistakes, "\n".join(mistakes)

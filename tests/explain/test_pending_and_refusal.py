@@ -300,6 +300,10 @@ def test_a_client_retries_after_a_refusal() -> None:
     )
     cluster.run_for(10)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        "S1 refuses … transfer … S2 … cut link … Thesis 3.10"
+    )
+    cluster.transfer_leadership("S1")
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
         "C1 … refused … S1 … transferred … waits … retry … Thesis 3.10"
     )
     cluster.run_for(50)

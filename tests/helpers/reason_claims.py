@@ -22,7 +22,7 @@ PARTS = {
     "<A>": r"([SC]\d+)",
     "<SS>": r"(no (?:other )?server|S\d+(?:(?:, | and )S\d+)*)",
     "<N>": r"(\d+(?:,\d{3})*)",
-    "<OF>": r"(\d+ of \d+(?: \([S\d ]+\))?(?: and \d+ of \d+(?: \([S\d ]+\))?)?)",
+    "<OF>": r"(\d+ of \d+(?: old and \d+ of \d+ new voters)?)",
     "<has>": "(?:has|have)",
     "<is>": "(?:is|are)",
 }
@@ -227,6 +227,12 @@ STATEMENTS: dict[str, Check] = {
         t.has_role(s, LEADER, term) and t.can_commit() == (can == "can")
     ),
     "is transferring its leadership to <S>": lambda t, s: t.me.leader_state.transfer.target == s,
+    "<S> refuses commands while it tries to transfer its leadership to <S>": (
+        lambda t, s, target: t.state[s].leader_state.transfer.target == target
+    ),
+    "<SS> started a later term, which made <S>, the last leader, step down": lambda t, ss, s: (
+        t.state[s].role is not LEADER if s in t.alive else True
+    ),
     "; <S> leads(?! term)": lambda t, s: t.about(s) and t.world.leader == s,
     "<S> still believes that it leads": lambda t, s: t.about(s) and t.me.role is LEADER,
     "but (?:can't commit|has lost its majority|needs a majority|must not answer)": lambda t: (
@@ -385,7 +391,7 @@ STATEMENTS: dict[str, Check] = {
     ),
     # ---- refusals and drops
     "<S> is in a later term than the election": lambda t, s: "later term" in t.causes(s),
-    "<S> has already voted for another candidate in term <N>": lambda t, s, term: (
+    "<S> has already voted in term <N>": lambda t, s, term: (
         "voted" in t.causes(s) and t.state[s].current_term == term
     ),
     "<S>'s log is more up to date than <S>'s": lambda t, s, to: "log" in t.history.causes[s, to],
@@ -438,7 +444,7 @@ PREDICATES: dict[str, Check] = {
     ),
     r"<has> a clock that runs at ([\d.]+)": lambda t, s, rate: t.state[s].clock_rate == float(rate),
     "refused because of a later term": lambda t, s: "later term" in t.causes(s),
-    "refused after voting for another": lambda t, s: "voted" in t.causes(s),
+    "refused because of an earlier vote": lambda t, s: "voted" in t.causes(s),
     "refused because of a more up-to-date log": lambda t, s: "log" in t.causes(s),
     "refused after leading, hearing from": lambda t, s: "recent leader" in t.causes(s),
     "asks? who would vote": lambda t, s: t.state[s].pre_votes,

@@ -48,9 +48,10 @@ def _dispatch(player: Player, ui_command: commands.UiCommand, compared: bool) ->
     if isinstance(command, commands.Question):
         player.ask(command, source)
     elif isinstance(command, commands.ClusterCommand):
-        if not player.playhead.accepts_actions(source):  # It would need a fork.
-            require_no_running_cell(ui_command)
-        player.execute(command, source)
+        with player.playhead.lock:
+            if not player.playhead.accepts_actions(source):  # It would need a fork.
+                require_no_running_cell(ui_command)
+            player.execute(command, source)
     else:
         if _switches_run(player.playhead, command):
             require_no_running_cell(ui_command)

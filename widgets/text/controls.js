@@ -158,19 +158,21 @@ export const CONTROL_TEXTS = {
   },
   duplicate_message: {
     label: "Duplicate",
-    about: "Send a copy of it; a request that arrives twice does no harm (§5.5).",
+    about:
+      "Send a copy of it; servers can receive each other's requests twice without harm (§5.5), " +
+      "but without sessions, a client's write then takes effect twice (§8).",
   },
   hold_message: {
     label: "Hold",
     about:
       "Keep it in the network until you deliver or drop it; " +
-      "safety does not depend on timing (§5.6).",
+      "the safety of the log does not depend on timing (§5.6).",
   },
   delay_message: {
     label: "Delay 50 ms",
     about:
-      "Let it arrive 50 ms later; a leader keeps its place only if messages are much faster " +
-      "than election timeouts (§5.6).",
+      "Let it arrive 50 ms later; if heartbeats come too late, a follower starts " +
+      "an election (§5.6).",
   },
   release_message: {
     label: "Deliver",

@@ -1,7 +1,8 @@
 """Prepares a user's cluster for a built-in question, or refuses it.
 
 A question's explanation assumes that nothing else interferes. `OBSTACLES` lists what would, for
-each question. The situations that questions build for themselves need no preparation.
+each question. A question that states timers or delays instead accepts only a plain cluster; see
+`races.py`. The situations that questions build for themselves need no preparation.
 """
 
 from collections.abc import Callable
@@ -23,13 +24,12 @@ from raftcore.course.predictions.bank import (
     snapshots,
     timing,
 )
-from raftcore.course.predictions.races import race_text
+from raftcore.course.predictions.races import race_text, require_plain_cluster
 from raftcore.course.predictions.situations import (
     campaigning,
+    is_cleanly_split,
     require,
     require_no_leader,
-    running,
-    running_groups,
 )
 from raftcore.explain.eligible_leaders import with_actual_delays
 from raftcore.explain.timing import timeouts_differ, timing_problem
@@ -63,9 +63,10 @@ class Obstacle(Flag):
     ONE_VOTER = auto()
     NON_MEMBERS = auto()
     ELECTION = auto()
-    PRE_VOTE = auto()
     MEMBERSHIP_CHANGE = auto()
     TRANSFER = auto()
+    # Anything that `require_plain_cluster` does not accept.
+    NOT_PLAIN = auto()
     # `prepare` removes these two, instead of refusing the cluster.
     WORKLOAD = auto()
     LAST_MESSAGES = auto()
@@ -91,10 +92,10 @@ TIMELY = (
     | Obstacle.CLOCKS
 )
 STEADY = QUORUM | TIMELY | Obstacle.TRANSFER
-TIMERS = RUN | Obstacle.OLD_LEADER | Obstacle.LAST_MESSAGES
+TIMERS = RUN | Obstacle.NOT_PLAIN | Obstacle.OLD_LEADER | Obstacle.LAST_MESSAGES
 
 OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
-    elections.next_candidates: TIMERS | Obstacle.RACE | Obstacle.ELECTION | Obstacle.PRE_VOTE,
+    elections.next_candidates: TIMERS | Obstacle.RACE | Obstacle.ELECTION,
     elections.next_election: TIMERS | Obstacle.ELECTION | Obstacle.ONE_VOTER,
     elections.votes_needed: QUORUM | Obstacle.NON_VOTERS,
     elections.winner_of_term: QUORUM | Obstacle.NON_VOTERS,
@@ -159,12 +160,7 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
     clients.entries_of_reads: RUN | Obstacle.WORKLOAD,
     clients.slow_clock: RUN | Obstacle.LOSS | Obstacle.PAUSES,
     recorded_runs.latency: (
-        STEADY
-        | Obstacle.CUTS
-        | Obstacle.LINK_DELAYS
-        | Obstacle.SLOW_DISKS
-        | Obstacle.ONE_VOTER
-        | Obstacle.WORKLOAD
+        STEADY | Obstacle.NOT_PLAIN | Obstacle.CUTS | Obstacle.ONE_VOTER | Obstacle.WORKLOAD
     ),
     recorded_runs.messages_of_command: (
         STEADY | Obstacle.CUTS | Obstacle.NON_MEMBERS | Obstacle.WORKLOAD
@@ -204,6 +200,8 @@ def prepare(run: Cluster, answer: Callable[[Cluster], Answer]) -> list[str]:
     for obstacle, (is_present, description) in findings.items():
         if obstacle in obstacles:
             require(not is_present, f"a cluster without {description}")
+    if Obstacle.NOT_PLAIN in obstacles:
+        require_plain_cluster(run)
     notes = []
     if Obstacle.WORKLOAD in obstacles and run.view.workload:
         run.stop_workload()
@@ -221,7 +219,7 @@ def prepare(run: Cluster, answer: Callable[[Cluster], Answer]) -> list[str]:
         ]
     if Obstacle.RACE in obstacles:
         require_no_leader(run)
-        notes.append(race_text(run))
+        notes.append(race_text(run, needs_winner=answer is not elections.next_candidates))
     return [note for note in notes if note]
 
 
@@ -279,14 +277,13 @@ def _run_findings(run: Cluster) -> Findings:
             "servers that are not members",
         ),
         Obstacle.ELECTION: (bool(campaigning(view)), "an election that has already started"),
-        Obstacle.PRE_VOTE: (run.config.pre_vote, "pre-vote"),
     }
 
 
 def _network_findings(view: ClusterView) -> Findings:
     config = with_actual_delays(view, view.config)
     links = [view.config.healthy_link, *view.links.values()]
-    groups = running_groups(view)
+    has_cuts = any(set(ends).issubset(view.servers) for ends in view.cut_ms)
     heartbeat_bits = 8 * HEARTBEAT_BYTES * (len(view.servers) - 1)
     heartbeat_mbps = heartbeat_bits / (1_000 * config.heartbeat_ms)
     return {
@@ -307,24 +304,9 @@ def _network_findings(view: ClusterView) -> Findings:
             any(link.delay_ms != view.config.delay_ms for link in links),
             "links that have their own delays",
         ),
-        Obstacle.CUTS: (_has_cut(view, list(view.servers)), "cut links between servers"),
-        Obstacle.PARTIAL_CUTS: (
-            any(_has_cut(view, group) for group in groups) or _has_one_way_cut(view),
-            "partial or one-way partitions",
-        ),
+        Obstacle.CUTS: (has_cuts, "cut links between servers"),
+        Obstacle.PARTIAL_CUTS: (not is_cleanly_split(view), "partial or one-way partitions"),
     }
-
-
-def _has_cut(view: ClusterView, names: list[str]) -> bool:
-    return any(source in names and target in names for source, target in view.cut_ms)
-
-
-def _has_one_way_cut(view: ClusterView) -> bool:
-    names = running(view)
-    return any(
-        source in names and target in names and (target, source) not in view.cut_ms
-        for source, target in view.cut_ms
-    )
 
 
 def _server_findings(view: ClusterView) -> Findings:

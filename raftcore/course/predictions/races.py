@@ -1,55 +1,119 @@
-"""States what chance decides in the next election, so that a student can work out the rest.
+"""Decides whether stated timers and delays let a student work out the next election.
 
-The timers alone don't decide an election if two of them expire within a message's delay, or if a
-timer is restarted with a new random timeout first.
+They do only in a plain cluster. Even there, the timers alone don't decide an election if two of
+them expire within a message's delay. The question then also states when the requests arrive.
 """
 
 from math import inf
 
+from msgspec.structs import fields, replace
+
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.predictions.situations import campaigning, elect_next, election_timers
-from raftcore.explain.eligible_leaders import with_actual_delays
-from raftcore.trace.view import ClusterView
+from raftcore.course.predictions.situations import (
+    campaigning,
+    elect_next,
+    election_timers,
+    is_cleanly_split,
+    require,
+)
+from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import MessageDelivered, RoleChanged
 from raftcore.vocabulary.messages import RequestVote
 
+FREE_SETTINGS = {
+    "election_timeout_ms",
+    "heartbeat_ms",
+    "delay_ms",
+    "sync_ms",
+    "max_entries_per_message",
+    "max_bytes_per_message",
+    "max_messages_in_flight",
+    "pre_vote",
+    "check_quorum",
+    "leader_guard",
+    "snapshot_every",
+    "snapshot_chunk_bytes",
+    "reads",
+    "client_sessions",
+    "session_timeout_ms",
+    "client_retry_ms",
+    "client_limit_ms",
+}
+"""A plain cluster may have any value for these settings, and has the default for all others."""
 
-def race_text(run: Cluster) -> str:
-    """The random events that decide who is elected next, or "" if the timers and logs do."""
+
+def require_plain_cluster(run: Cluster) -> None:
+    """Raise UnsuitableRun unless the links, disks and clocks are exactly as the settings say."""
+    view = run.view
+    config = view.config
+    default_config = Config()
+    for name in (field.name for field in fields(Config) if field.name not in FREE_SETTINGS):
+        is_default = getattr(config, name) == getattr(default_config, name)
+        _require(is_default, f"it changes the setting {name}")
+    for (source, target), link in sorted(view.links.items()):
+        is_usual = replace(link, up=True) == config.healthy_link
+        _require(is_usual, f"the link from {source} to {target} differs")
+    for name, server in view.servers.items():
+        _require(_is_plain(server, config), f"{name} is paused, or has a different clock or disk")
+    for send in view.messages.values():
+        is_on_time = send.deliver_at_ms <= send.at_ms + config.delay_ms[1]
+        _require(is_on_time and send.id not in view.held_ms, f"message {send.id} is delayed")
+    _require(is_cleanly_split(view), "it has a partial or one-way partition")
+
+
+def _is_plain(server: ServerView, config: Config) -> bool:
+    has_usual_disk = server.disk in (None, DiskState(sync_ms=config.sync_ms)) and not server.damage
+    return has_usual_disk and server.clock_rate == 1 and not server.paused
+
+
+def _require(condition: bool, difference: str) -> None:
+    require(
+        condition,
+        "equal links and disks, no faults other than crashes and clean partitions, and one round "
+        f"of election, since it states timers or delays. This cluster does not fit: {difference}",
+    )
+
+
+def race_text(run: Cluster, *, needs_winner: bool) -> str:
+    """The order of arrivals that decides who is elected next, or "" if the timers and logs do.
+
+    Raises UnsuitableRun unless the running timers are the only ones that start elections: until a
+    server wins or, without `needs_winner`, in the next term.
+    """
+    _require(not run.config.pre_vote, "pre-vote adds a round")
+    _require(not run.config.leader_guard, "with leader_guard, votes depend on unstated times")
     trial = run.fork()
     elect_next(trial)
     events = trial.trace[len(run.trace) :]
     candidacies = [
         event for event in events if isinstance(event, RoleChanged) and event.role is Role.CANDIDATE
     ]
+    if not needs_winner:
+        candidacies = [event for event in candidacies if event.term == candidacies[0].term]
     contested_terms = _contested_terms(run.view, candidacies)
     expiry_ms = {name: end_ms for name, (_, end_ms) in election_timers(run.view).items()}
+    for candidacy in candidacies:
+        is_stated = abs(expiry_ms.get(candidacy.server, inf) - candidacy.at_ms) < 1
+        _require(is_stated, f"{candidacy.server} campaigns after a new random timeout")
     requests: set[tuple[ServerId, Term]] = set()
     lines = []
     for event in events:
-        time_text = f"In {event.at_ms - run.now_ms:,.0f} ms"
         match event:
-            case RoleChanged(role=Role.CANDIDATE, server=name):
-                if abs(expiry_ms.get(name, inf) - event.at_ms) >= 1:
-                    lines.append(f"{time_text}, {name} starts a new election.")
             case MessageDelivered(target=name, message=RequestVote() as request):
                 is_first = (name, request.term) not in requests
                 requests.add((name, request.term))
                 if is_first and request.term in contested_terms:
                     order = _order_text(event.at_ms, expiry_ms.get(name, inf))
                     lines.append(
-                        f"{time_text}, {request.candidate_id}'s request reaches {name}{order}."
+                        f"In {event.at_ms - run.now_ms:,.0f} ms, {request.candidate_id}'s request "
+                        f"reaches {name}{order}."
                     )
     if not lines:
         return ""
-    if run.config.pre_vote:
-        heading = (
-            "A timer only starts a pre-vote. Chance decides which pre-votes succeed, and when:"
-        )
-    else:
-        heading = "Chance decides new timeouts, and which request arrives first:"
-    return "\n".join([heading, *lines])
+    return "\n".join(["Chance decides which request arrives first:", *lines])
 
 
 def _order_text(arrival_ms: float, expiry_ms: float) -> str:
@@ -61,8 +125,7 @@ def _order_text(arrival_ms: float, expiry_ms: float) -> str:
 
 def _contested_terms(view: ClusterView, candidacies: list[RoleChanged]) -> set[Term]:
     """The terms in which a candidate's requests race with a rival, or with a timer."""
-    config = with_actual_delays(view, view.config)
-    request_ms = config.sync_ms + config.delay_ms[1]
+    request_ms = view.config.sync_ms + view.config.delay_ms[1] + 1  # Stated times are rounded.
     terms = {view.servers[name].current_term for name in campaigning(view)}
     for candidacy in candidacies:
         has_rival = sum(other.term == candidacy.term for other in candidacies) > 1

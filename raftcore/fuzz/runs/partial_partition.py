@@ -14,6 +14,7 @@ from random import Random
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import run_until_view
+from raftcore.explain.connectivity import voters_for
 from raftcore.explain.eligible_leaders import has_quorum_from
 from raftcore.fuzz.liveness.liveness_after_heal import heal_all
 from raftcore.trace.view import LEADERSHIP, ClusterView
@@ -61,12 +62,9 @@ def _random_quorum(view: ClusterView, random: Random) -> list[ServerId]:
     for hub in names:
         server = view.servers[hub]
         quorum = [hub]
+        voters = voters_for(view, server)
         for name in names:
-            if (
-                not has_quorum_from(server, quorum)
-                and name != hub
-                and view.servers[name].log.end <= server.log.end
-            ):
+            if not has_quorum_from(server, quorum) and name != hub and name in voters:
                 quorum.append(name)
         if has_quorum_from(server, quorum):
             return quorum

@@ -114,9 +114,9 @@ TRUE_REFUSALS = {
     "snapshots": "snapshot",
     "regions": "region",
     "loss": "loss|timing",
-    "production": "two leaders",
+    "production": "two leaders|pre-vote",
 }
-"""With other settings, a question that suits the situation must be answered."""
+"""With other settings, a question that suits the situation is refused only after a split vote."""
 
 
 @pytest.mark.parametrize("name", TEXTS)
@@ -135,7 +135,8 @@ def test_an_answer_follows_from_the_paper_or_the_refusal_is_true(name: str) -> N
         try:
             answer = Prediction(TEXTS[name], cluster).answer
         except ControlError as error:
-            if settings not in TRUE_REFUSALS or not re.search(TRUE_REFUSALS[settings], str(error)):
+            reasons = ["new random timeout", TRUE_REFUSALS.get(settings)]
+            if not any(reason and re.search(reason, str(error)) for reason in reasons):
                 faults.append(f"{settings}, {situation}: {error}")
         else:
             if not answer.is_right(expected):
@@ -160,7 +161,12 @@ def test_a_situation_in_slow_motion_has_the_same_answer(name: str) -> None:
         fields = slowed(msgspec.to_builtins(plain.scenario))
         cluster = Cluster.from_scenario(msgspec.convert(fields, Scenario))
         cluster.run_to(8 * plain.at_ms)
-        answer = Prediction(TEXTS[name], cluster).answer
+        try:
+            answer = Prediction(TEXTS[name], cluster).answer
+        except ControlError as error:
+            if "new random timeout" in str(error):  # Only a built-in situation may split the vote.
+                continue
+            raise
         if getattr(answer, "unit", "") == "ms":
             assert answer.right == pytest.approx(8 * plain.answer.right, abs=8)
         else:
@@ -232,14 +238,6 @@ def test_a_leader_that_is_busy_with_heartbeats_is_refused_for_its_bandwidth() ->
     assert predict(0.03).answer.right == "it is committed"
     with pytest.raises(ControlError, match="bandwidth"):
         predict(0.015)
-
-
-def test_equal_logs_are_not_blamed_for_a_split_vote() -> None:
-    cluster = Cluster()
-    cluster.set_timers(dict.fromkeys(cluster.server_ids, 20))
-    answer = Prediction(TEXTS["next_term"], cluster).answer
-    assert answer.right > 1
-    assert "log" not in answer.why[1]
 
 
 def test_a_candidate_that_is_about_to_win_is_named_as_the_winner() -> None:

@@ -1,6 +1,7 @@
 """After a plain crash or partition, a question's facts are true, and they decide its answer."""
 
 import re
+from collections.abc import Callable
 from contextlib import suppress
 
 import pytest
@@ -105,12 +106,71 @@ def test_a_learner_gets_messages_but_is_no_part_of_a_majority() -> None:
     assert "not committed" in ask("command_for_old_leader", cluster).solution
 
 
-@pytest.mark.parametrize("seed", [2, 3])
-def test_with_pre_vote_a_timer_alone_makes_no_candidate(seed: int) -> None:
-    cluster = Cluster(5, seed, config=PRODUCTION)
-    cluster.client().set("x", 1)
-    assert cluster.leader is not None
-    cluster.crash(cluster.leader)
+TIMER_QUESTIONS = ["next_candidates", "next_leader", "next_term", "outage", "newest_entry"]
+UNSTATED_FACTS: dict[str, Callable[[Cluster], object]] = {
+    "paused": lambda cluster: cluster.pause("S2"),
+    "clock": lambda cluster: cluster.set_clock_rate("S2", 1.05),
+    "disk": lambda cluster: [cluster.set_disk(name, sync_ms=40) for name in cluster.server_ids],
+    "loss": lambda cluster: cluster.set_config(loss=0.5),
+    "from S2 to S3": lambda cluster: cluster.set_link("S2", "S3", delay_ms=3),
+    "from S3 to S2": lambda cluster: cluster.set_link("S3", "S2", duplication=0.5),
+    "partition": lambda cluster: cluster.cut("S2", "S3"),
+    "one-way": lambda cluster: cluster.set_link("S2", "S3", up=False),
+    "delayed": lambda cluster: cluster.delay_message(min(cluster.view.messages), 50),
+}
+
+
+@pytest.mark.parametrize("difference", UNSTATED_FACTS)
+@pytest.mark.parametrize("name", TIMER_QUESTIONS)
+def test_a_question_that_states_timers_refuses_what_it_does_not_state(name: str, difference: str):
+    cluster, leader = written(5, 1)
+    cluster.run_until(lambda: cluster.view.messages)
+    UNSTATED_FACTS[difference](cluster)
+    cluster.crash(leader)
+    with pytest.raises(ControlError, match=f"does not fit: .*{difference}"):
+        ask(name, cluster)
+
+
+@pytest.mark.parametrize("name", TIMER_QUESTIONS)
+def test_a_question_that_states_timers_takes_a_clean_partition(name: str):
+    cluster, leader = written(5, 1)
+    cluster.isolate(cluster.followers[0])
+    cluster.crash(leader)
+    assert stated_timers(ask(name, cluster))
+
+
+def test_after_a_split_vote_only_the_candidates_can_be_worked_out():
+    cluster = Cluster()
+    cluster.set_timers(dict.fromkeys(cluster.server_ids, 20))
+    assert ask("next_candidates", cluster).right == tuple(cluster.server_ids)
+    with pytest.raises(ControlError, match="new random timeout"):
+        ask("next_term", cluster)
+
+
+@pytest.mark.parametrize("name", TIMER_QUESTIONS)
+def test_with_pre_vote_the_timers_decide_no_election(name: str) -> None:
+    cluster = Cluster(5, 2, config=PRODUCTION)
+    cluster.crash(cluster.run_until_converged())
     with pytest.raises(ControlError, match="pre-vote"):
-        ask("next_candidates", cluster)
-    assert "pre-vote" in ask("next_leader", cluster).facts
+        ask(name, cluster)
+
+
+@pytest.mark.parametrize("timer_ms, order", [(61.4, "before"), (60.6, "after")])
+def test_a_close_race_says_whether_the_request_beats_the_timer(timer_ms: float, order: str):
+    cluster = Cluster(3, delay_ms=10)
+    cluster.set_timers({"S1": 50, "S2": timer_ms, "S3": 200})  # S1's requests arrive at 61 ms
+    assert f"reaches S2, just {order}" in ask("next_leader", cluster).facts
+
+
+def test_a_timer_that_only_a_slow_request_would_miss_is_a_race():
+    cluster = Cluster(3, delay_ms=(5, 40))
+    cluster.set_timers({"S1": 50, "S2": 90, "S3": 200})
+    answer = ask("next_candidates", cluster)
+    assert answer.right == ("S1",)
+    assert "S1's request reaches S2" in answer.facts
+
+
+def test_the_question_about_healing_says_when_the_network_heals():
+    cluster, leader = written(5, 44)
+    cluster.partition([leader, cluster.followers[0]])
+    assert "heals now" in ask("disruption", cluster).facts

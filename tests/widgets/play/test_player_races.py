@@ -383,9 +383,10 @@ def test_a_command_acts_on_the_run_that_was_shown_when_it_came(
 
     def select_then(head: Playhead, source: object) -> bool:
         live = accepts_actions(head, source)
-        threads.append(threading.Thread(target=lambda: head.select(2)))
-        threads[0].start()
-        threads[0].join(0.1)
+        if not threads:
+            threads.append(threading.Thread(target=lambda: head.select(2)))
+            threads[0].start()
+            threads[0].join(0.1)
         return live
 
     monkeypatch.setattr(Playhead, "accepts_actions", select_then)

@@ -16,8 +16,8 @@ export const FAULTS = {
 
 export const COMMANDS = {
   client:
-    "The client that sends the command. While it waits for an answer, an idle client with the " +
-    "same links and region does. If there is none, the command is queued.",
+    "The client that sends the command. If it is still waiting for an earlier answer, another " +
+    "client with the same links and region sends the command, or else the command has to wait.",
   submit: "Send the command (Enter)",
   notAllowed: "This challenge does not allow it",
   example: "SET mykey myvalue",

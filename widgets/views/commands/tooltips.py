@@ -17,7 +17,7 @@ READ_MODES = {
     ),
     ReadMode.STALE: (
         "Any server answers at once from what it has applied; "
-        "only this mode may miss a write (thesis 6.4)."
+        "it may miss the latest writes (thesis 6.4)."
     ),
 }
 NO_LEASES = (

@@ -2,7 +2,7 @@
 
 export const SESSIONS = {
   about:
-    "Every server remembers each client's latest command and its result, " +
+    "With sessions, every server remembers each client's latest command and its result, " +
     "so a command that arrives twice is applied once (thesis 6.3).",
   /** @param {SessionState} session */
   session: ({ number, sequence_num }) => `session ${number}, latest command ${sequence_num}`,
@@ -16,7 +16,7 @@ export const SESSIONS = {
   noReads: "New reads that bypass the log appear here.",
   lease: "rest of the leader's lease",
   leaseAbout:
-    "Until its lease ends, no other server can be elected if clocks are nearly equal, " +
-    "so the leader may answer alone (thesis 6.4.1).",
+    "Until its lease ends, the leader answers reads alone. That is safe if clocks are nearly " +
+    "equal, since no other server can then be elected in the meantime (thesis 6.4.1).",
   noLease: "No server has a lease now.",
 };

@@ -373,3 +373,18 @@ def test_each_leader_has_a_line_of_its_own_that_never_falls():
             indexes = [index for index in trace.y if index is not None]
             assert indexes == sorted(indexes)
             assert indexes[-1] == last_index
+
+
+def test_a_deposed_leaders_line_leaves_out_what_it_commits_as_a_follower():
+    cluster = Cluster(size=3, seed=2)
+    cluster.client().set("x", 1)
+    old_leader = cluster.servers[cluster.run_until_converged()]
+    term, commit_index = old_leader.current_term, old_leader.commit_index
+    write = cluster.submit("SET x 2")
+    cluster.run_until(lambda: cluster.servers[cluster.followers[0]].last_index > commit_index)
+    cluster.isolate(old_leader.id)
+    write.result()
+    cluster.heal()
+    cluster.run_for(200)
+    lines = {line["term"]: line["commits"] for line in plotted(cluster).drawing["leader_lines"]}
+    assert max(index or 0 for _, index in lines[term]) == commit_index

@@ -98,7 +98,9 @@ def test_a_late_append_entries_is_said_to_delete_nothing():
 
     def carriers() -> list[int]:
         messages = cluster.view.messages.values()
-        return [it.id for it in messages if type(it.message) is AppendEntries and it.message.entries]
+        return [
+            it.id for it in messages if type(it.message) is AppendEntries and it.message.entries
+        ]
 
     cluster.submit("SET city Bergen")
     cluster.run_until(carriers)

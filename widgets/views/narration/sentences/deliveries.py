@@ -27,9 +27,9 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import counted
-from widgets.view_data.log_search import holds
 from widgets.text.commands import command_text
 from widgets.text.messages import message_name
+from widgets.view_data.log_search import holds
 from widgets.views.narration.sentences.moment import EventContext, Narration
 
 DROPS = {

@@ -129,8 +129,7 @@ def _entries_on_their_way(
 ) -> Iterator[tuple[ServerView, AppendEntries | InstallSnapshot]]:
     """Messages that will arrive, or may be waiting at a server, each with its running receiver."""
     for server in view.servers.values():
-        # `offered` stands for entries or a snapshot that have arrived, but may not be processed
-        # yet.
+        # `offered` is entries or a snapshot that have arrived, but may not be processed yet.
         if server.offered and is_running(server):
             yield server, server.offered
     for message_event in view.messages.values():

@@ -47,7 +47,9 @@ def link_problem(
     """
     request_link = request_link or config.healthy_link
     reply_link = reply_link or config.healthy_link
-    if not request_link.up or not reply_link.up:
+    if config.loss == 1 and request_link.up and reply_link.up:
+        return LinkProblem.LOSSY
+    if not request_link.carries or not reply_link.carries:
         return LinkProblem.CUT
     if _is_late(config, distance_ms + _median_delay_ms(config, request_link), peer_clock_rate):
         return LinkProblem.SLOW

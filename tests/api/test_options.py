@@ -13,6 +13,8 @@ BY_POSITION = {
     # the labs pass these by position
     "Cluster.__init__": ["size", "seed", "config", "rules"],
     "crash_leader": ["timeout_ms", "config", "logs"],
+    # what an exam problem gives, in its order
+    "can_arise": ["term", "leader"],
     # what is on the disk, in its order
     "NodeState.__init__": ["snapshot", "entries"],
     "RaftNode.__init__": ["snapshot", "entries"],

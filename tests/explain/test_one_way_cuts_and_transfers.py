@@ -58,6 +58,15 @@ def test_total_loss_is_not_called_a_cut():
     answer = why_no_leader(cluster.view)
     assert answer.startswith("The network loses 100%")
     assert "cut" not in answer
+    assert "in time" not in answer
+
+
+def test_no_timeout_is_predicted_while_heartbeats_still_arrive():
+    cluster = Cluster(5, 11, check_quorum=True)
+    leader = cluster.run_until_converged()
+    for follower in cluster.followers:
+        cluster.set_link(follower, leader, up=False)
+    assert "runs out" not in why_no_leader(cluster.view)
 
 
 def test_a_write_that_waits_for_a_transfer_is_told_that_its_target_has_crashed():

@@ -36,7 +36,10 @@ export const CONTROL_TEXTS = {
       "Cut the links between the selected servers and the others; " +
       "only a side with a majority can elect a leader (§5.2).",
   },
-  heal: { label: "Heal", about: "Restore all links; the leader sends the missing entries (§5.3)." },
+  heal: {
+    label: "Heal",
+    about: "Restore all links, so that a leader can send missing entries (§5.3).",
+  },
   add_server: {
     label: "Add server",
     about:
@@ -159,8 +162,8 @@ export const CONTROL_TEXTS = {
   duplicate_message: {
     label: "Duplicate",
     about:
-      "Send a copy of it; servers can receive each other's requests twice without harm (§5.5), " +
-      "but without sessions, a client's write then takes effect twice (§8).",
+      "Send a copy of it. A second copy of a server's request does no harm (§5.5), " +
+      "but without sessions, a second copy of a client's write takes effect again (§8).",
   },
   hold_message: {
     label: "Hold",
@@ -171,14 +174,14 @@ export const CONTROL_TEXTS = {
   delay_message: {
     label: "Delay 50 ms",
     about:
-      "Let it arrive 50 ms later; if heartbeats come too late, a follower starts " +
-      "an election (§5.6).",
+      "Let it arrive 50 ms later; if heartbeats come too late, a follower's " +
+      "election timer runs out (§5.6).",
   },
   release_message: {
     label: "Deliver",
     about:
       "Let it arrive now, even before earlier messages; " +
-      "safety does not depend on their order (§5.6).",
+      "the safety of the log does not depend on their order (§5.6).",
   },
 };
 

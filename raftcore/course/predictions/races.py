@@ -23,6 +23,11 @@ from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import MessageDelivered, RoleChanged
 from raftcore.vocabulary.messages import RequestVote
 
+SECOND_ROUND = (
+    "a new random timeout decides the election, as after a split vote. Try another seed, or move "
+    "the timers apart with cluster.set_timers"
+)
+
 FREE_SETTINGS = {
     "election_timeout_ms",
     "heartbeat_ms",
@@ -97,7 +102,7 @@ def race_text(run: Cluster, *, needs_winner: bool) -> str:
     expiry_ms = {name: end_ms for name, (_, end_ms) in election_timers(run.view).items()}
     for candidacy in candidacies:
         is_stated = abs(expiry_ms.get(candidacy.server, inf) - candidacy.at_ms) < 1
-        _require(is_stated, f"{candidacy.server} campaigns after a new random timeout")
+        _require(is_stated, SECOND_ROUND)
     requests: set[tuple[ServerId, Term]] = set()
     lines = []
     for event in events:

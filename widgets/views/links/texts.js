@@ -66,7 +66,7 @@ export const DIALS = {
   loss: { label: "loss", about: "Share of messages that each link loses." },
   timeout: {
     label: "election timeout",
-    about: "After at least this time without a leader, a follower starts an election (§5.2).",
+    about: "After at least this time without a leader, a follower tries to be elected (§5.2).",
   },
   spread: {
     label: "its spread",

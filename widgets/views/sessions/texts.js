@@ -17,6 +17,6 @@ export const SESSIONS = {
   lease: "rest of the leader's lease",
   leaseAbout:
     "Until its lease ends, the leader answers reads alone. That is safe if clocks are nearly " +
-    "equal, since no other server can then be elected in the meantime (thesis 6.4.1).",
+    "equal, and no server is made to time out early (thesis 6.4.1).",
   noLease: "No server has a lease now.",
 };

@@ -35,6 +35,7 @@ def arrows(trace: Trace) -> Iterator[RoleChanged]:
     for event in trace:
         if isinstance(event, Crashed | Halted):
             roles[event.server] = "follower"
+            changes.pop((event.at_ms, event.server), None)
         elif isinstance(event, RoleChanged):
             if {event.role, roles.get(event.server, "follower")} != {"follower"}:
                 changes[event.at_ms, event.server] = event
@@ -68,6 +69,14 @@ def test_changes_of_role_are_told_although_an_action_follows_at_once():
     cluster.time_out(cluster.followers[0])
     cluster.run_for(500)
     check_arrows(cluster.trace)
+
+
+def test_a_role_that_a_crash_has_ended_at_once_is_not_told():
+    cluster = Cluster(size=3)
+    cluster.time_out("S1")
+    cluster.crash("S1")
+    cluster.restart("S1")
+    assert "candidate" not in narrate(cluster.trace, len(cluster.trace)).text
 
 
 def test_a_won_election_names_its_voters():

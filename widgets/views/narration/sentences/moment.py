@@ -10,7 +10,14 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import Address, Index, Role, ServerId
-from raftcore.vocabulary.events import Acted, AnyEvent, MessageDelivered, RoleChanged
+from raftcore.vocabulary.events import (
+    Acted,
+    AnyEvent,
+    Crashed,
+    Halted,
+    MessageDelivered,
+    RoleChanged,
+)
 from raftcore.vocabulary.membership import Configuration
 from widgets.text.quorums import quorums, tally
 
@@ -79,9 +86,11 @@ class Moment:
 
     def role_changes(self) -> dict[ServerId, RoleChanged]:
         """Each server's last transition of Figure 4 at this time, whichever action it follows."""
-        changes = {}
+        changes: dict[ServerId, RoleChanged] = {}
         for position, event in enumerate(self.trace[self._begin : self.end], self._begin):
-            if type(event) is RoleChanged:
+            if isinstance(event, Crashed | Halted):  # The server no longer has that role.
+                changes.pop(event.server, None)
+            elif type(event) is RoleChanged:
                 old_role = self.trace.view_after(position).servers[event.server].role
                 if event.role is not Role.FOLLOWER or old_role is not Role.FOLLOWER:
                     changes[event.server] = event

@@ -181,8 +181,8 @@ def _link_clauses(view: ClusterView, links: list[Obstacle]) -> list[str]:
         return [f"{join_with_and(ends)} are cut off from each other"]
     if len(groups) > 2:
         problems = join_with_and(sorted({link_problem_of(view, link) for link in links}))
-        sides = join_with_and(f"({' '.join(group)})" for group in groups)
-        return [f"{sides} are separated by {problems} links"]
+        sides = ends if len(groups) == len(ends) else [f"({' '.join(group)})" for group in groups]
+        return [f"{join_with_and(sides)} are separated by {problems} links"]
     clauses = [_cuts_text(cuts)] if cuts else []
     # One-way cuts are named from their senders, so that those to one server share a clause.
     other_links = [_from_sender(view, link) for link in links if link not in cuts]

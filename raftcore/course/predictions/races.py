@@ -20,7 +20,7 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.events import MessageDelivered, RoleChanged
+from raftcore.vocabulary.events import MessageDelivered, RoleChanged, VoteGranted
 from raftcore.vocabulary.messages import RequestVote
 
 SECOND_ROUND = (
@@ -104,13 +104,17 @@ def race_text(run: Cluster, *, needs_winner: bool) -> str:
         is_stated = abs(expiry_ms.get(candidacy.server, inf) - candidacy.at_ms) < 1
         _require(is_stated, SECOND_ROUND)
     requests: set[tuple[ServerId, Term]] = set()
+    votes = {
+        (vote.server, vote.candidate, vote.term) for vote in events if type(vote) is VoteGranted
+    }
     lines = []
     for event in events:
         match event:
             case MessageDelivered(target=name, message=RequestVote() as request):
                 is_first = (name, request.term) not in requests
                 requests.add((name, request.term))
-                if is_first and request.term in contested_terms:
+                is_granted = (name, request.candidate_id, request.term) in votes
+                if (is_first or is_granted) and request.term in contested_terms:
                     order = _order_text(event.at_ms, expiry_ms.get(name, inf))
                     lines.append(
                         f"In {event.at_ms - run.now_ms:,.0f} ms, {request.candidate_id}'s request "

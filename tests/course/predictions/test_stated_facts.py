@@ -170,6 +170,14 @@ def test_a_timer_that_only_a_slow_request_would_miss_is_a_race():
     assert "S1's request reaches S2" in answer.facts
 
 
+def test_a_granted_request_is_stated_although_a_refused_one_came_first():
+    cluster = Cluster(logs={"S1": "1", "S2": "1 1", "S3": "1 1"}, delay_ms=10)
+    cluster.set_timers({"S1": 50, "S2": 55, "S3": 200})
+    answer = ask("next_candidates", cluster)
+    assert "S2's request reaches S3" in answer.facts
+    assert "first" not in answer.why["S3"]
+
+
 def test_the_question_about_healing_says_when_the_network_heals():
     cluster, leader = written(5, 44)
     cluster.partition([leader, cluster.followers[0]])

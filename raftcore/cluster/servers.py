@@ -10,6 +10,7 @@ from collections.abc import ItemsView, Iterator, Mapping, ValuesView
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
+from raftcore._support.natural_order import sorted_naturally
 from raftcore._support.reprs import short_repr, summary
 from raftcore._support.small_tables import html_table, text_table
 from raftcore.cluster.server_log import ServerLog
@@ -203,13 +204,19 @@ class ServerState(ReadOnly, Named):
     def next_index(self) -> dict[ServerId, Index] | None:
         """The next index to send to each follower, or None unless it leads other servers."""
         progress = self._server.progress
-        return ReadOnlyDict({name: progress[name].next_index for name in sorted(progress)}) or None
+        return (
+            ReadOnlyDict({name: progress[name].next_index for name in sorted_naturally(progress)})
+            or None
+        )
 
     @property
     def match_index(self) -> dict[ServerId, Index] | None:
         """The highest index known to be on each follower, or None unless it leads other servers."""
         progress = self._server.progress
-        return ReadOnlyDict({name: progress[name].match_index for name in sorted(progress)}) or None
+        return (
+            ReadOnlyDict({name: progress[name].match_index for name in sorted_naturally(progress)})
+            or None
+        )
 
     @property
     def kv_store(self) -> dict[str, Any]:

@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from msgspec.structs import replace
 
+from raftcore._support.natural_order import sorted_naturally
 from raftcore.explain.connectivity import (
     clause,
     clauses_by_server,
@@ -174,7 +175,7 @@ def _clauses(view: ClusterView, obstacles: Iterable[Obstacle]) -> list[str]:
 
 
 def _link_clauses(view: ClusterView, links: list[Obstacle]) -> list[str]:
-    ends = sorted({end for link in links for end in (link.address, link.peer)})
+    ends = sorted_naturally({end for link in links for end in (link.address, link.peer)})
     groups = groups_between(ends, links)
     cuts = [link for link in links if is_cut_both_ways(view, link)]
     if len(groups) == len(ends) > 2 and cuts == links:
@@ -202,7 +203,7 @@ def _cuts_text(cuts: Sequence[Obstacle]) -> str:
     while pairs:
         [(subject, _)] = Counter(end for pair in pairs for end in pair).most_common(1)
         peers = {end for pair in pairs if subject in pair for end in pair} - {subject}
-        predicates[subject] = f"is cut off from {join_with_and(sorted(peers))}"
+        predicates[subject] = f"is cut off from {join_with_and(sorted_naturally(peers))}"
         pairs = [pair for pair in pairs if subject not in pair]
     return clauses_by_server(predicates, predicates.__getitem__)
 

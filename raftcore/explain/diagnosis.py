@@ -6,11 +6,12 @@ obstacles are the faults whose repair would give it one. Otherwise they are what
 
 from collections.abc import Collection, Sequence
 from enum import Enum, auto
-from itertools import combinations
+from itertools import combinations, islice
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.natural_order import sorted_naturally
 from raftcore._support.persistent_map import Map
 from raftcore.explain.connectivity import (
     can_commit,
@@ -34,6 +35,9 @@ from raftcore.explain.obstacles import (
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, Address, ServerId
 from raftcore.vocabulary.quorum import is_quorum
+
+MAX_CHOICES = 126
+"""How many sets of each size are tried for a restart. That is all sets of up to nine servers."""
 
 
 class Outlook(Enum):
@@ -198,7 +202,7 @@ def _minority(view: ClusterView, parties: Collection[Address]) -> list[Address]:
     if not parties or not view.uses("is_quorum"):
         return []
     configuration = view.configuration
-    addresses = sorted({*parties, *configuration.all_voters})
+    addresses = sorted_naturally({*parties, *configuration.all_voters})
     for side in connected_groups(addresses, view.cut_ms):
         has_voters = not set(side).isdisjoint(configuration.all_voters)
         if set(parties).issubset(side) and has_voters and not is_quorum(configuration, side):
@@ -269,7 +273,8 @@ def _smallest_restarts(
 
     wiped_names = {name for name in stopped_names if view.servers[name].wiped}
     for count in range(len(stopped_names) + 1):
-        if restarts := list(filter(is_enough, combinations(stopped_names, count))):
+        choices = islice(combinations(stopped_names, count), MAX_CHOICES)
+        if restarts := list(filter(is_enough, choices)):
             # A wiped server has forgotten its votes and entries, so it is the last resort.
             return [names for names in restarts if wiped_names.isdisjoint(names)] or restarts
     return []

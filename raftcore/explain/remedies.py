@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from math import comb
 
+from raftcore._support.natural_order import sorted_naturally
 from raftcore.explain.connectivity import has_poor_links
 from raftcore.explain.diagnosis import Diagnosis, Outlook, Repair
 from raftcore.explain.obstacles import Kind
@@ -63,7 +64,7 @@ def repairs_text(view: ClusterView, repairs: Sequence[Repair]) -> str:
 def _restarts_text(view: ClusterView, restarts: list[tuple[ServerId, ...]]) -> str:
     """Offer a choice among equally large sets of servers if that is simple, or else name one."""
     count = len(restarts[0])
-    names = sorted({name for servers in restarts for name in servers})
+    names = sorted_naturally({name for servers in restarts for name in servers})
     is_free_choice = count < len(names) and len(restarts) == comb(len(names), count)
     if is_free_choice and not _halted_count(view, names):
         verbs = " or ".join(sorted({_start_verb(view.servers[name]) for name in names}))

@@ -30,7 +30,7 @@ from raftcore.vocabulary.errors import UNREADABLE, ConfigError, FileError, Serve
 from raftcore.vocabulary.events import Crashed, Halted
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.scalars import int_argument
-from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.scenario import SMALL_CLUSTER, Scenario
 
 FILE_NAME = "cluster.json"
 VERSION = 2
@@ -247,6 +247,8 @@ def create_cluster(
     if check_config(config).regions:
         refuse_simulated(["regions"])
     size = Scenario(size=size, seed=0, config=config).size  # raises ConfigError
+    if size > SMALL_CLUSTER:
+        raise ConfigError(f"a live cluster can't have {size} servers; choose 1 to {SMALL_CLUSTER}")
     members = size if voters is None else int_argument("voters", voters)
     if members is None or not 1 <= members <= size:
         raise ConfigError(

@@ -13,7 +13,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.scalars import as_bool, int_argument
-from raftcore.vocabulary.scenario import MAX_SERVERS
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 
 UNTIMED = Config(snapshot_every=0, max_messages_in_flight=1)
 """Raft as in Figure 2.
@@ -62,10 +62,10 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     def __post_init__(self) -> None:
         size = int_argument("size", self.size)
-        if size is None or not 1 <= size <= MAX_SERVERS:
+        if size is None or not 1 <= size <= SMALL_CLUSTER:
             raise ConfigError(
                 f"size={short_repr(self.size)} must be a number of servers from 1 to "
-                f"{MAX_SERVERS}; 3 is a good start"
+                f"{SMALL_CLUSTER}; 3 is a good start"
             )
         force_setattr(self, "size", size)
         commands: object = self.commands

@@ -1,5 +1,7 @@
 """The servers and their stores at one moment, or on a regular grid of time."""
 
+from typing import Any
+
 import numpy as np
 import pandas as pd
 
@@ -48,7 +50,12 @@ def sample(table: pd.DataFrame, times_ms: Array, order: list[str]) -> pd.DataFra
     repetition = np.arange(len(rows)) - (counts.cumsum() - counts)[rows]
     samples = table.drop(columns=["from_ms", "to_ms", "duration_ms", "open"]).take(rows)
     samples.insert(0, "at_ms", times_ms[first_moments[rows] + repetition])
-    return samples.sort_values(["at_ms", *order], ignore_index=True)
+    return samples.sort_values(["at_ms", *order], key=_sort_keys, ignore_index=True)
+
+
+def _sort_keys(column: "pd.Series[Any]") -> "pd.Series[Any]":
+    """Put S10 after S9."""
+    return column.str[1:].astype(int) if column.name == "server" else column
 
 
 def with_lag(states: pd.DataFrame) -> pd.DataFrame:

@@ -1,7 +1,8 @@
 """The definition of an outage: a time in which no command could be committed in time (§5.6).
 
 Either no leader had a quorum (`quorum_periods.py`), or the leader stalled: it had an entry to
-commit, and nothing was committed for an election timeout, or it was deposed first.
+commit, and nothing was committed for an election timeout, or it was deposed first. A leader also
+stalls if it refuses commands for an election timeout, while it tries to transfer its leadership.
 Each outage belongs to at most one fault. That is an estimate, so the outage's times never depend
 on it. docs/use/reference/tables.md states the limits.
 
@@ -11,7 +12,7 @@ explain its end.
 """
 
 from collections.abc import Iterator, Sequence
-from itertools import groupby, zip_longest
+from itertools import groupby, product, zip_longest
 from math import inf
 from operator import attrgetter
 from typing import Any
@@ -116,6 +117,7 @@ def find_outages(
     parts: list[_Outage] = []
     for _, leadership in groupby(periods, key=attrgetter("elected")):
         parts += _stalls(list(leadership), commits, blame, rows.now_ms)
+    parts += _failed_transfers(rows, periods, blame)
     parts += _between_periods(periods, commits, blame)
     return [
         asdict(outage) | {"to_ms": outage.to_ms if outage.to_ms < inf else None}
@@ -146,6 +148,52 @@ def _stalls(
                 leader=period.leader,
                 next_leader=None if is_open else period.leader,
                 fault=blame.for_stall(period, from_ms),
+            )
+
+
+class _Transfer(Struct):
+    """A time in which a leader refused commands. It may have changed its target meanwhile."""
+
+    leader: ServerId
+    targets: set[ServerId]
+    from_ms: float
+    to_ms: float = inf
+
+
+def _transfers(rows: EventRows) -> list[_Transfer]:
+    transfers = []
+    latest: dict[ServerId, _Transfer] = {}
+    kinds = ev.TransferStarted, ev.TransferEnded, ev.RoleChanged, ev.Crashed, ev.Halted
+    for _, event in rows.events(*kinds):
+        transfer = latest.get(event.server)
+        if type(event) is not ev.TransferStarted:
+            if transfer:
+                transfer.to_ms = min(transfer.to_ms, event.at_ms)
+        elif transfer and transfer.to_ms == event.at_ms:
+            transfer.targets.add(event.target)
+            transfer.to_ms = inf
+        else:
+            latest[event.server] = _Transfer(event.server, {event.target}, event.at_ms)
+            transfers.append(latest[event.server])
+    return transfers
+
+
+def _failed_transfers(
+    rows: EventRows, periods: list[QuorumPeriod], blame: "_Blame"
+) -> Iterator[_Outage]:
+    """The times in which a leader with a quorum refused commands for an election timeout."""
+    for transfer, period in product(_transfers(rows), periods):
+        from_ms = max(transfer.from_ms, period.from_ms)
+        to_ms = min(transfer.to_ms, period.to_ms)
+        is_long = transfer.from_ms + period.timeout_ms <= min(transfer.to_ms, rows.now_ms)
+        if is_long and period.leader == transfer.leader and from_ms < to_ms:
+            yield _Outage(
+                from_ms=from_ms,
+                to_ms=to_ms,
+                cause="commits stalled",
+                leader=period.leader,
+                next_leader=period.leader if to_ms < inf else None,
+                fault=blame.for_transfer(period, transfer),
             )
 
 
@@ -250,6 +298,11 @@ class _Blame:
             if _can_stall(self._faults[number], *window)
         ]
         return self._latest_of({period.leader}, nearby_faults) or max(nearby_faults, default=None)
+
+    def for_transfer(self, period: QuorumPeriod, transfer: _Transfer) -> int | None:
+        """The latest fault of a target during the transfer."""
+        faults = self._harmful_between(transfer.from_ms, transfer.to_ms, period)
+        return self._latest_of(transfer.targets, faults)
 
     def _harmful_between(self, from_ms: float, to_ms: float, period: QuorumPeriod) -> list[int]:
         return [

@@ -7,6 +7,7 @@ decoded Python values.
 from collections.abc import Callable
 from typing import Any, NamedTuple, TypeAlias
 
+from raftcore._support.natural_order import sorted_naturally
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.basic_types import ClientId, Term
 from raftcore.vocabulary.commands import Call, Changes, Command, KeyCommand, value_argument
@@ -99,10 +100,9 @@ def compact_configuration(configuration: Configuration) -> str:
     'S1 S2 | S1 S3 + S4 > S2'
     """
     parts = (
+        ("", configuration.voters),
         (" | ", configuration.next_voters),
         (" + ", configuration.learners),
         (" > ", configuration.learners_next),
     )
-    return " ".join(configuration.voters) + "".join(
-        mark + " ".join(names) for mark, names in parts if names
-    )
+    return "".join(mark + " ".join(sorted_naturally(names)) for mark, names in parts if names)

@@ -41,7 +41,9 @@ def check_columns(table: "pd.DataFrame", *names: object) -> None:
     if not hasattr(table, "groupby") or not hasattr(table, "columns"):
         raise ConfigError(f"{short_repr(table)} is not a table; give one returned by a campaign")
     for name in names:
-        if not isinstance(name, str) or name not in table:
+        if not isinstance(name, str):
+            raise ConfigError(f"{short_repr(name)} is not the name of a column; give one name")
+        if name not in table:
             raise ConfigError(
                 f"the table has no column {short_repr(name)}; it has {', '.join(map(str, table))}"
             )

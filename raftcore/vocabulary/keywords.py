@@ -13,6 +13,23 @@ from raftcore.vocabulary.errors import ConfigError, RaftLabError
 ARTICLE_NAMES = {"nodes": ("servers", "size"), "state": ("role",), "StartCommand": ("submit",)}
 """Maps names from the article (docs/use/article_names.md) to ours, where they are not similar."""
 
+THROUGH_A_CLIENT = "use a client, as in cluster.client().set(key, value) or .get(key)"
+
+RIGHT_CALLS = {
+    ("Cluster", "set"): THROUGH_A_CLIENT,
+    ("Cluster", "get"): THROUGH_A_CLIENT,
+    ("Cluster", "put"): THROUGH_A_CLIENT,
+    ("Cluster", "delete"): THROUGH_A_CLIENT,
+    ("Cluster", "chaos"): "for random faults, use cluster.start_nemesis()",
+    ("Cluster", "slow_disk"): "use cluster.set_disk(server, sync_ms=…)",
+    ("Cluster", "slow_link"): "use cluster.set_link(source, target, delay_ms=…)",
+    ("Cluster", "availability"): "use raftcore.study.availability(cluster)",
+    ("Recording", "availability"): "use raftcore.study.availability(recording)",
+    ("cut", "one_way"): "to cut one direction, use cluster.set_link(source, target, up=False)",
+    ("restart", "wipe"): "call cluster.wipe(server) while the server is down",
+}
+"""Advice for likely guesses, by the class or function and the name that it doesn't have."""
+
 
 class KeywordsOnly(StructMeta):
     """The metaclass of Structs with keyword-only fields.
@@ -75,6 +92,7 @@ def refuse_unknown(name: str, keywords: Iterable[str], known_names: Collection[s
             advice = (
                 suggestion(keyword, known_names) if known_names else "it takes no keyword arguments"
             )
+            advice = RIGHT_CALLS.get((name, keyword), advice)
             raise ConfigError(f"{name} does not accept {short_repr(keyword)}; {advice}")
 
 

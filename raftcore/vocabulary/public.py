@@ -15,7 +15,7 @@ from typing import Any, TypeVar, cast
 
 from raftcore._support.source_lines import drop_own_frames
 from raftcore.vocabulary.errors import RaftLabError, Refused
-from raftcore.vocabulary.keywords import refuse_unknown, similar_names, suggestion
+from raftcore.vocabulary.keywords import RIGHT_CALLS, refuse_unknown, similar_names, suggestion
 from raftcore.vocabulary.read_only import USE_A_CLIENT, WRITING_METHODS, ReadOnly
 from raftcore.vocabulary.server_names import SERVER_PARAMETERS, plain_names
 
@@ -170,7 +170,7 @@ def _accepted_keywords(
 def _unknown_attribute_error(owner: str, name: str, known: Collection[str]) -> AttributeError:
     message = f"{owner} has no attribute {name!r}"
     if not name.startswith("_"):  # libraries often probe for private names, and need no advice
-        message += f"; {_advice(name, known)}"
+        message += f"; {RIGHT_CALLS.get((owner, name)) or _advice(name, known)}"
     # With a name and no object, Python adds no suggestion of its own.
     return AttributeError(message, name=name)
 

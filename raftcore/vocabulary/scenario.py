@@ -14,7 +14,7 @@ from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import asdict, force_setattr, replace
 
 from raftcore._support.atomic_files import save_atomically
-from raftcore._support.natural_order import natural_sort_key
+from raftcore._support.natural_order import natural_sort_key, sorted_naturally
 from raftcore._support.reprs import BriefTuple, numbered_lines, short_repr, shortened, summary
 from raftcore.vocabulary.actions import (
     ACTION_TYPES,
@@ -44,7 +44,9 @@ from raftcore.vocabulary.server_names import store_plain_names
 from raftcore.vocabulary.times import is_same_time
 from raftcore.vocabulary.validation import is_valid_name
 
-MAX_SERVERS = 9
+MAX_SERVERS = 99
+SMALL_CLUSTER = 9
+"""The most servers that the lab draws, and that live clusters and the model checker can have."""
 MAX_SEED_BITS = 256
 LARGEST_FILE = 1 << 28  # in bytes; a single command may take two megabytes
 LIVE_RUN_IS_UNIQUE = "a live run can't be repeated, so it can't be forked or turned into code"
@@ -372,8 +374,8 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
         for kind, name in action.names():
             if not is_valid_name(kind, name) or (is_server_name(name) and name not in servers):
                 hint = (
-                    f"at that point the servers are {', '.join(sorted(servers))}, and clients are "
-                    "named C1, C2 …"
+                    f"at that point the servers are {', '.join(sorted_naturally(servers))}, and "
+                    "clients are named C1, C2 …"
                 )
                 raise ConfigError(
                     f"{_describe_action(number, action)} names {short_repr(name)}; {hint}"

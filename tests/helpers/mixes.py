@@ -103,10 +103,11 @@ _RULE_TABLES = [bug.rules for bug in PLANTED_BUGS.values() if isinstance(bug.rul
 class Mix:
     """A size, a read mode, and about half of all settings and actions."""
 
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, servers: int | None = None) -> None:
         random = Random(seed)
         self.seed = seed
         self.size = random.choice(list(SIZES))
+        self.servers = servers or SIZES[self.size]
         self.reads = random.choice(list(READ_MODES))
         self.settings = random.sample(SETTINGS, len(SETTINGS) // 2)
         self.actions = random.sample(ACTIONS, len(ACTIONS) // 2)
@@ -133,7 +134,7 @@ class MixedRun:
             self.rule_error = error
 
     def _new_cluster(self, mix: Mix) -> Cluster:
-        size = SIZES[mix.size]
+        size = mix.servers
         settings = {"reads": READ_MODES[mix.reads]}
         for name in mix.settings:
             if name == "regions":

@@ -172,3 +172,15 @@ def test_every_pair_of_features_can_be_read(tmp_path, caplog):
 @pytest.mark.parametrize("seed", seeds(1, weekly=250))
 def test_a_random_mix_can_be_read(seed, tmp_path, caplog):
     check_run(MixedRun(Mix(seed)), tmp_path, caplog)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", seeds(1, weekly=10))
+@pytest.mark.parametrize("size", [11, 25])
+def test_a_random_mix_of_many_servers_can_be_read(size, seed, tmp_path):
+    run = MixedRun(Mix(seed, size))
+    for read in (ask_why, display_parts, build_tables, figures.history_figure):
+        read(run.cluster)
+    check_saved_copy(run.cluster, tmp_path / "run.parquet")
+    check_code(run)
+    check_blame(run)

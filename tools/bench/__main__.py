@@ -19,6 +19,7 @@ BENCHMARKS = {
     "undo": "tools.bench.lab:undo",
     "export": "tools.bench.lab:export",
     "simulate": "tools.bench.core:simulate",
+    "large-cluster": "tools.bench.core:large_cluster",
     "recording": "tools.bench.core:recording",
     "hunt": "tools.bench.core:hunting",
     "grade": "tools.bench.core:grading",

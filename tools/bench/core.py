@@ -36,6 +36,14 @@ def simulate() -> Iterator[Figure]:
     yield Figure("simulating a busy minute", seconds, "s")
 
 
+def large_cluster() -> Iterator[Figure]:
+    """The simulator with 51 servers, which get ten writes a second."""
+    cluster = Cluster(size=51, seed=7)
+    cluster.start_workload(rate=10, read_share=0)
+    seconds = processor_s(lambda: cluster.run_for(MINUTE_MS))
+    yield Figure("simulating a minute of 51 servers", seconds, "s")
+
+
 def recording() -> Iterator[Figure]:
     """A first use of the tables, which includes importing pandas, and then saving."""
     cluster = busy_cluster()

@@ -20,12 +20,13 @@ import plotly.io as pio
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.trace.run import Run, require_run
+from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
 from widgets.figures.value_axis import ValueAxis
 from widgets.play.frame import Frame
 from widgets.view_data.samples import Sample
+from widgets.view_data.size_limit import require_drawable
 
 TITLE_PX = 22
 AXIS_PX = 22
@@ -446,7 +447,7 @@ class PanelFigure:
 
 def static_figure(panel: Panel, run: Run, at_ms: float | None) -> Figure:
     """A figure of this panel at a moment of a run, or at its end, with the time in its title."""
-    require_run(run)
+    require_drawable(run)
     view = run.view if at_ms is None else run.trace.view_at(at_ms)
     panel_figure = PanelFigure(panel)
     panel_figure.update(Frame(view=view, trace=run.trace, end_ms=view.at_ms), None)

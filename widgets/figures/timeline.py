@@ -39,6 +39,7 @@ from widgets.figures.panels import pale
 from widgets.palette import term_colour, term_tint
 from widgets.text.labels import commit_title
 from widgets.view_data.series import OperationSpan, Step, TimelineSeries, series_of
+from widgets.view_data.size_limit import require_drawable
 from widgets.views.commit_plot.commit_lanes import commit_lanes, leader_lines
 from widgets.views.commit_plot.plot_labels import labels_px
 from widgets.views.timeline.drawing import CLIENTS, LOOKS, Bar, Point, draw, operation_title
@@ -75,8 +76,9 @@ def timeline(run: Run) -> Figure:
         run: A cluster or a recording.
 
     Raises:
-        ConfigError: The run is not a cluster or a recording.
+        ConfigError: The run is not a cluster or a recording, or has more than nine servers.
     """
+    require_drawable(run)
     series = series_of(run)
     drawing = draw(series)
     end_ms = run.now_ms or 1.0

@@ -35,7 +35,7 @@ from itertools import count
 
 from raftcore import Cluster
 from raftcore.trace.handle import is_same_run
-from raftcore.trace.run import Run, require_run
+from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.times import is_later
@@ -55,6 +55,7 @@ from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.play.story_steps import StoryProgress
 from widgets.text.commands import action_text
 from widgets.text.error_text import error_text, log_unexpected
+from widgets.view_data.size_limit import require_drawable, why_too_large
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
 RECORDING_IS_READ_ONLY = "this is a recording, which takes no actions; fork it, and act on the fork"
@@ -148,7 +149,7 @@ class Player:
     @staticmethod
     def of(run: Run) -> "Player":
         """The player of this run, which is started if there is none. Raises ConfigError."""
-        require_run(run)
+        require_drawable(run)
         with LIFECYCLE_LOCK:
             if run not in _players:
                 _players[run] = Player(run)
@@ -608,6 +609,12 @@ class Player:
     def _send(self, moments: tuple[RunMoment, ...], lab: LabState) -> None:
         """Send the compared run first, so its frame is ready when its views are created."""
         self._last_frame_inputs = moments, lab
+        for moment in moments:
+            if reason := why_too_large(moment.view):  # A cell has added servers.
+                self._state = PlayState.PAUSED
+                for source in self.playhead.frame_sources:
+                    source.end(reason, self.guard)
+                return
         for source, moment in reversed([*zip(self.playhead.frame_sources, moments, strict=False)]):
             source.publish(moment, lab, self.guard)
 

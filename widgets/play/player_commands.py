@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.recipes import RECIPES
-from raftcore.trace.run import Run, require_run
+from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ControlError
 from widgets.play import commands, share
 from widgets.play.failure_moment import opening_ms
@@ -21,6 +21,7 @@ from widgets.play.running_cell import require_no_running_cell
 from widgets.play.speed import DEFAULT_SPEED
 from widgets.play.story_steps import StoryProgress
 from widgets.text.error_text import violation_text
+from widgets.view_data.size_limit import require_drawable
 
 
 def handle_command(
@@ -133,7 +134,7 @@ def _select(
     player: Player, select: Callable[[Run, float], None], run: Run, at_ms: float, playing: bool
 ) -> None:
     """Select a run, and play it if `playing`. A fork that is being made is cancelled."""
-    require_run(run)
+    require_drawable(run)
     # Raise for an invalid time, or a cluster without a trace, before anything changes.
     run.trace.position_at(at_ms)
     player.cancel_fork()

@@ -25,7 +25,7 @@ from raftcore.cluster.cluster import simulation_of
 from raftcore.cluster.run_switching import public_cluster, separate_cluster, switch_run
 from raftcore.trace.diff import Difference
 from raftcore.trace.handle import fixed_run, is_same_run
-from raftcore.trace.run import Run, require_run
+from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStepError
@@ -40,6 +40,7 @@ from widgets.play.branch import (
 )
 from widgets.play.forks import ForkBuilder
 from widgets.play.frame_source import FrameObserver, FrameSource, RunMoment
+from widgets.view_data.size_limit import require_drawable
 
 if TYPE_CHECKING:
     from raftcore.recording import Recording
@@ -470,7 +471,7 @@ class Playhead:
 
     def compare(self, run: Run) -> None:
         """Show this run beside the selected one. Raises ConfigError."""
-        require_run(run)
+        require_drawable(run)
         run.trace.subscribe()  # raises if the cluster has no trace
         with self.lock:
             self.follow_handle()

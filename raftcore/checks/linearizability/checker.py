@@ -16,6 +16,7 @@ from enum import StrEnum
 from itertools import accumulate
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore._support.reprs import BriefTuple, short_repr, summary
 from raftcore.checks.linearizability.client_history import Operation
@@ -26,6 +27,7 @@ from raftcore.vocabulary.commands import Call, StoreCommand, class_names
 from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import int_argument
+from raftcore.vocabulary.wording import counted
 
 BUDGET = 2_000_000
 """The default limit on steps; a step tries one operation."""
@@ -63,6 +65,7 @@ class LinearizabilityResult(Struct, frozen=True):
         steps: The number of steps that the search took.
         out_of_memory: Whether the search stopped at its memory limit.
         by_log_order: Whether only the log's order was tried, because of custom commands.
+        unchecked_reads: The number of reads that were left out, because they are marked as stale.
     """
 
     verdict: Verdict
@@ -71,6 +74,7 @@ class LinearizabilityResult(Struct, frozen=True):
     steps: int
     out_of_memory: bool = False
     by_log_order: bool = False
+    unchecked_reads: int = 0
 
     def __repr__(self) -> str:
         return summary(self, "verdict", "sentence")
@@ -105,9 +109,15 @@ class LinearizabilityResult(Struct, frozen=True):
             )
         if self.verdict is Verdict.UNKNOWN:
             return f"undecided after {self.steps:,} steps; a larger budget may decide it"
-        return (
+        text = (
             "one order of the operations, each at a moment between its call and its answer, "
-            "explains all answers (reads that are marked as stale are not checked)"
+            "explains all answers"
+        )
+        if not self.unchecked_reads:
+            return text
+        return (
+            f"without {counted(self.unchecked_reads, 'read')} that may be stale (stale reads, and "
+            f"lease reads while leases were unsafe), {text}"
         )
 
 
@@ -145,12 +155,13 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
             f"a {type(history).__name__} is not a history; give the operations: "
             "check(history(cluster))"
         ) from None
-    valid_operations = _validate_history(operations)
+    all_operations = list(operations)
+    valid_operations = _validate_history(all_operations)
     if any(isinstance(operation.command, Call) for operation in valid_operations):
-        return _check_log_order(valid_operations)
-    return _search(
-        [Search(key_operations) for key_operations in _by_key(valid_operations).values()], steps
-    )
+        result = _check_log_order(valid_operations)
+    else:
+        result = _search(list(map(Search, _by_key(valid_operations).values())), steps)
+    return replace(result, unchecked_reads=len(all_operations) - len(valid_operations))
 
 
 def _check_log_order(operations: list[Operation]) -> LinearizabilityResult:

@@ -9,7 +9,7 @@ from raftcore._support.reprs import short_repr
 from raftcore.fuzz.reports.run_statistics import ALL_PROPERTIES
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scalars import int_argument
-from raftcore.vocabulary.scenario import MAX_SERVERS
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from raftcore.vocabulary.step_rules import SafetyRule
 from raftcore.vocabulary.validation import as_list
 
@@ -30,9 +30,9 @@ class Exclusions(Struct, frozen=True):
         if names is None:  # a single name
             names = [ignore]
         size = int_argument("min_size", min_size)
-        if size is None or not 1 <= size <= MAX_SERVERS:
+        if size is None or not 1 <= size <= SMALL_CLUSTER:
             raise ConfigError(
-                f"min_size={short_repr(min_size)} must be a whole number from 1 to {MAX_SERVERS}"
+                f"min_size={short_repr(min_size)} must be a whole number from 1 to {SMALL_CLUSTER}"
             )
         return cls(tuple(check_property(name, custom) for name in names), size)
 

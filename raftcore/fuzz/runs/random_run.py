@@ -32,6 +32,7 @@ from raftcore.vocabulary.commands import VERBS, Command, Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.regions import placed_servers
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 
 STEPS_PER_RUN = 60
 """Random actions in one run."""
@@ -193,7 +194,7 @@ class RandomRun(FaultInjector):
             "timeouts": [*[on_server(cluster.time_out)] * 3, nemesis.alternate_leaders],
             "partitions": [self._partition_randomly, on_server(cluster.isolate), cluster.heal],
             "membership": [
-                cluster.add_server,
+                self._add_server,
                 nemesis.remove_random_server,
                 nemesis.change_membership_randomly,
                 nemesis.change_membership_in_minority,
@@ -294,6 +295,10 @@ class RandomRun(FaultInjector):
         through = self.random.choice([None, self._target_server()])
         client = self.random.choice(["C1", "C2", "C3", "C4", "C5"])
         self.cluster.submit(self._draw_command(), client=client, through=through)
+
+    def _add_server(self) -> None:
+        if len(self.cluster.server_ids) < SMALL_CLUSTER:  # so that a lab can show a failure
+            self.cluster.add_server()
 
     def _partition_randomly(self) -> None:
         names = list(self.cluster.server_ids)

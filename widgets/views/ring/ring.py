@@ -33,7 +33,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scenario import MAX_SERVERS
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
@@ -118,7 +118,7 @@ class Ring(View):
             "violated": sorted(
                 frame.check_report.servers | frame.check_report.blamed_at(view.at_ms)
             ),
-            "can_add_server": len(view.servers) < MAX_SERVERS,
+            "can_add_server": len(view.servers) < SMALL_CLUSTER,
             "available_commands": self._available_commands,
             "now_ms": view.at_ms,
             "discontinuity": frame.discontinuity,

@@ -29,7 +29,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.events import MessageDropped, RoleChanged
-from raftcore.vocabulary.scenario import MAX_SERVERS
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 
 RUNS = 9
 """The number of runs from which a median is computed."""
@@ -280,8 +280,8 @@ def more_servers(run: Cluster) -> Answer:
     """More servers always slow down the election, since it needs more votes."""
     size = len(run.server_ids)
     timeout_ms = run.config.election_timeout_ms
-    if size + 4 > MAX_SERVERS:
-        raise UnsuitableRun(f"this question needs a cluster of at most {MAX_SERVERS - 4} servers")
+    if size + 4 > SMALL_CLUSTER:
+        raise UnsuitableRun(f"this question needs a cluster of at most {SMALL_CLUSTER - 4} servers")
     small_ms = typical_ms(size, run.config)
     large_ms = typical_ms(size + 4, run.config)
     require_leader(small_ms, large_ms)

@@ -37,7 +37,7 @@ from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.regions import LOCAL_DELAY_MS, check_placement, region_of
+from raftcore.vocabulary.regions import check_placement, region_of
 from raftcore.vocabulary.saved_settings import original_config, setting_names
 from raftcore.vocabulary.scalars import as_float, int_argument
 from raftcore.vocabulary.server_names import store_plain_names
@@ -289,9 +289,7 @@ class Scenario(
             raise FileError(
                 f"{path} is larger than {LARGEST_FILE:,} bytes, which is too large for a scenario"
             )
-        scenario = cls.from_json(text, str(path))
-        _warn_of_moved_clients(scenario, str(path))
-        return scenario
+        return cls.from_json(text, str(path))
 
 
 def number_gestures(gestures: Iterable[object]) -> tuple[int, ...] | UnsetType:
@@ -467,19 +465,6 @@ def spread_clients(scenario: Scenario) -> tuple[ClientId, ...]:
     unlisted_clients = clients.difference(*regions.values())
     moved_clients = [name for name in unlisted_clients if region_of(config, name) != first_region]
     return tuple(sorted(moved_clients, key=natural_sort_key))
-
-
-def _warn_of_moved_clients(scenario: Scenario, name: str) -> None:
-    # A file does not name its release, but the local delay became the default only after 1.2.0.
-    if scenario.config.delay_ms == LOCAL_DELAY_MS:
-        return
-    if clients := spread_clients(scenario):
-        warnings.warn(
-            f"if release 1.2.0 saved {name}, it now gives a different run: that release put "
-            f"{shortened(', '.join(clients))} in the first region. To keep a client there, list "
-            "it in the file's regions. Files of later releases are not affected",
-            stacklevel=4,
-        )
 
 
 FORMAT = "raftlab scenario"

@@ -62,9 +62,7 @@ def test_the_recording_has_its_regions_wipe_and_protection(run: Recording) -> No
 def test_the_same_seed_and_calls_give_the_recording_and_the_scenario(run: Recording) -> None:
     cluster = scripted_run(us_clients=("C102", "C104"))
     assert diff(cluster, run) is None
-    with pytest.warns(UserWarning, match="C102, C104") as caught:
-        assert Scenario.load(FILES / "scenario.json") == scripted_run().scenario
-    assert caught[0].filename == __file__
+    assert Scenario.load(FILES / "scenario.json") == scripted_run().scenario
     assert cluster.scenario == run.scenario
 
 

@@ -98,16 +98,25 @@ def test_regions_that_are_added_later_keep_a_given_delay(delay_ms: tuple[float, 
     assert Config(delay_ms=delay_ms).replace(**PLACES).delay_ms == delay_ms
 
 
-def test_regions_replace_the_default_delay_with_a_warning_only_if_it_was_given(
+def test_regions_replace_the_default_delay_unless_the_same_call_gives_it(
     subtests: pytest.Subtests,
 ):
     config = Config(delay_ms=(10, 20))
+    assert type(config.delay_ms) is tuple
+    assert pickle.loads(pickle.dumps(Config(delay_ms=(10, 20), **PLACES))).delay_ms == (10, 20)
     configs = {
         "original": config,
         "replaced": config.replace(loss=0.1),
         "pickled": pickle.loads(pickle.dumps(config)),
     }
     for case, copy in configs.items():
-        with subtests.test(case), pytest.warns(UserWarning, match="delay_ms"):
+        with subtests.test(case):
             Cluster(config=copy, **PLACES)
     assert pickle.loads(pickle.dumps(Config())).replace(**PLACES).delay_ms == (0.1, 0.5)
+
+
+def test_a_scenario_that_was_just_saved_loads_without_a_warning(tmp_path):
+    cluster = Cluster(delay_ms=(1, 2), **PLACES)
+    cluster.start_workload()
+    cluster.scenario.save(tmp_path / "run.json")
+    assert Scenario.load(tmp_path / "run.json") == cluster.scenario

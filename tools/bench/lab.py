@@ -3,6 +3,7 @@
 The benchmarks hold the playhead's lock, so that the player's own thread does no work meanwhile.
 """
 
+import gc
 from collections.abc import Iterator, MutableMapping
 from pathlib import Path
 from random import Random
@@ -93,6 +94,7 @@ def undo() -> Iterator[Figure]:
             player.cluster.run_for(3_300)  # varies how much Undo must simulate again
             player.cluster.isolate("S1")
             player.publish()
+            gc.collect()  # Otherwise a rare full collection can fall into one of the timed calls.
             undo_s = processor_s(player.undo_now)
             frame_s = processor_s(player.publish)
             times_s.append(undo_s + frame_s)

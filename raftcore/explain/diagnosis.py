@@ -6,7 +6,7 @@ obstacles are the faults whose repair would give it one. Otherwise they are what
 
 from collections.abc import Collection, Sequence
 from enum import Enum, auto
-from itertools import combinations, islice
+from itertools import combinations
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -35,9 +35,7 @@ from raftcore.explain.obstacles import (
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, Address, ServerId
 from raftcore.vocabulary.quorum import is_quorum
-
-MAX_CHOICES = 126
-"""How many sets of each size are tried for a restart. That is all sets of up to nine servers."""
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 
 
 class Outlook(Enum):
@@ -272,9 +270,20 @@ def _smallest_restarts(
         return bool(winners) and all(_reaches_all(view, server.id, parties) for server in winners)
 
     wiped_names = {name for name in stopped_names if view.servers[name].wiped}
+
+    def ranking(voters: frozenset[ServerId]) -> list[ServerId]:
+        """The stopped servers, the most useful first for a candidate with these voters."""
+        return sorted(
+            stopped_names,
+            key=lambda name: (name not in parties, name not in voters, name in wiped_names),
+        )
+
+    rankings = sorted(map(ranking, {frozenset(voters) for _, voters in candidates}))
     for count in range(len(stopped_names) + 1):
-        choices = islice(combinations(stopped_names, count), MAX_CHOICES)
-        if restarts := list(filter(is_enough, choices)):
+        choices = [tuple(sorted_naturally(names[:count])) for names in rankings]
+        if len(stopped_names) <= SMALL_CLUSTER:  # There are few enough sets to try them all.
+            choices = list(combinations(stopped_names, count))
+        if restarts := list(filter(is_enough, dict.fromkeys(choices))):
             # A wiped server has forgotten its votes and entries, so it is the last resort.
             return [names for names in restarts if wiped_names.isdisjoint(names)] or restarts
     return []

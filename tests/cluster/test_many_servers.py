@@ -39,13 +39,13 @@ def test_our_own_lists_put_s10_after_s9():
     cluster = Cluster(size=13, seed=1)
     cluster.client().set("x", 1)
     steps = [
-        lambda: cluster.add_server(),
+        cluster.add_server,
         lambda: cluster.change_membership(cluster.server_ids[:13], learners=["S14"]),
         lambda: cluster.crash(*servers(6, 12)),
         lambda: cluster.restart(*servers(6, 12)),
         lambda: cluster.partition(servers(1, 4), servers(5, 10), servers(11, 14)),
         lambda: cluster.partition({"S9", "S10", "S2", cluster.view.last_elected}),
-        lambda: cluster.heal(),
+        cluster.heal,
         lambda: cluster.crash(cluster.run_until_converged()),
     ]
     texts = []
@@ -81,6 +81,17 @@ def test_s10_is_not_mistaken_for_s1():
     cluster.run_until_elected()
     outages_ms = cluster.recording.faults.set_index("servers")["outage_ms"]
     assert outages_ms["S10"] == 0 < outages_ms["S1"]
+
+
+def test_the_advised_restarts_leave_out_wiped_and_unreachable_servers():
+    cluster = Cluster(size=25, seed=1)
+    cluster.client().set("x", 1)
+    cluster.run_until_converged()
+    cluster.crash(*servers(1, 20))
+    cluster.wipe("S9")
+    cluster.partition(servers(1, 8), servers(9, 25))
+    advice = why_no_leader(cluster.view).rpartition("restart")[2]
+    assert re.findall(r"S\d+", advice) == servers(10, 17)
 
 
 def test_99_servers_elect_a_leader_and_explain_a_lost_majority():

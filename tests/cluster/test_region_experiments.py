@@ -111,7 +111,7 @@ def test_regions_replace_the_default_delay_unless_the_same_call_gives_it(
     }
     for case, copy in configs.items():
         with subtests.test(case):
-            Cluster(config=copy, **PLACES)
+            assert Cluster(config=copy, **PLACES).config.delay_ms == (0.1, 0.5)
     assert pickle.loads(pickle.dumps(Config())).replace(**PLACES).delay_ms == (0.1, 0.5)
 
 

@@ -173,7 +173,9 @@ CONFIRMED = rf"\w+ majorit\w+ \({COUNT}\) \w+ confirmed (?:entry |entries \d+–
 
 CLAIMS: dict[str, Callable[..., object]] = {
     rf"{S} leads term {N}, with the votes of (.*): {COUNT}\.": votes_elect,
-    rf"{S}'s pre-vote reaches {S}: {COUNT}\. \2 becomes a candidate in term {N}\.": pre_vote_decides,
+    rf"{S}'s pre-vote reaches {S}: {COUNT}\. \2 becomes a candidate in term {N}\.": (
+        pre_vote_decides
+    ),
     rf"(\S+) gets no answer from {S} in time, so it tries \S+\.": waited_in_vain,
     rf"{S}'s (pre-vote|vote) reaches {S}: {COUNT}\.": vote_arrives,
     rf"(?:{S} is the only voter and needs no other vote\. )?{S} leads term {N}\.": (

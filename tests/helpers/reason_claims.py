@@ -231,7 +231,7 @@ STATEMENTS: dict[str, Check] = {
         lambda t, s, target: t.state[s].leader_state.transfer.target == target
     ),
     "<SS> started a later term, which made <S>, the last leader, step down": lambda t, ss, s: (
-        t.state[s].role is not LEADER if s in t.alive else True
+        s not in names(ss) and not (s in t.alive and t.state[s].role is LEADER)
     ),
     "; <S> leads(?! term)": lambda t, s: t.about(s) and t.world.leader == s,
     "<S> still believes that it leads": lambda t, s: t.about(s) and t.me.role is LEADER,

@@ -85,6 +85,14 @@ def test_idle_time_is_not_a_wait():
     assert availability(cluster)["longest_wait_ms"] == pytest.approx(40)
 
 
+def test_a_client_that_gives_up_and_tries_again_keeps_waiting():
+    cluster = Cluster(size=3, client_limit_ms=500)
+    cluster.crash(*cluster.server_ids)
+    cluster.start_workload(read_share=0, always_busy=True, clients=1)
+    cluster.run_for(3_000)
+    assert availability(cluster)["longest_wait_ms"] == pytest.approx(3_000, abs=1)
+
+
 def test_a_failed_transfer_is_an_outage_of_its_targets_fault():
     run = with_fault(transfer_to_crashed_server).recording
     (outage,) = run.outages.query("cause != 'start'").itertuples()

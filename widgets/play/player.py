@@ -613,7 +613,7 @@ class Player:
             if reason := why_too_large(moment.view):  # A cell has added servers.
                 self._state = PlayState.PAUSED
                 for source in self.playhead.frame_sources:
-                    source.end(reason, self.guard)
+                    source.end(f"{reason} For a smaller run, make a new Lab.", self.guard)
                 return
         for source, moment in reversed([*zip(self.playhead.frame_sources, moments, strict=False)]):
             source.publish(moment, lab, self.guard)

@@ -25,8 +25,8 @@ from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
 from widgets.figures.value_axis import ValueAxis
 from widgets.play.frame import Frame
+from widgets.size_limit import require_drawable
 from widgets.view_data.samples import Sample
-from widgets.view_data.size_limit import require_drawable
 
 TITLE_PX = 22
 AXIS_PX = 22

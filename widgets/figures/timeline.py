@@ -37,9 +37,9 @@ from widgets.figures.commit_index import (
 )
 from widgets.figures.panels import pale
 from widgets.palette import term_colour, term_tint
+from widgets.size_limit import require_drawable
 from widgets.text.labels import commit_title
 from widgets.view_data.series import OperationSpan, Step, TimelineSeries, series_of
-from widgets.view_data.size_limit import require_drawable
 from widgets.views.commit_plot.commit_lanes import commit_lanes, leader_lines
 from widgets.views.commit_plot.plot_labels import labels_px
 from widgets.views.timeline.drawing import CLIENTS, LOOKS, Bar, Point, draw, operation_title

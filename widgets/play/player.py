@@ -53,9 +53,9 @@ from widgets.play.run_adapter import adapt_run
 from widgets.play.schedule import Schedule
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.play.story_steps import StoryProgress
+from widgets.size_limit import require_drawable, why_too_large
 from widgets.text.commands import action_text
 from widgets.text.error_text import error_text, log_unexpected
-from widgets.view_data.size_limit import require_drawable, why_too_large
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
 RECORDING_IS_READ_ONLY = "this is a recording, which takes no actions; fork it, and act on the fork"

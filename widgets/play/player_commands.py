@@ -20,8 +20,8 @@ from widgets.play.playhead import Playhead
 from widgets.play.running_cell import require_no_running_cell
 from widgets.play.speed import DEFAULT_SPEED
 from widgets.play.story_steps import StoryProgress
+from widgets.size_limit import require_drawable
 from widgets.text.error_text import violation_text
-from widgets.view_data.size_limit import require_drawable
 
 
 def handle_command(

@@ -40,7 +40,7 @@ from widgets.play.branch import (
 )
 from widgets.play.forks import ForkBuilder
 from widgets.play.frame_source import FrameObserver, FrameSource, RunMoment
-from widgets.view_data.size_limit import require_drawable
+from widgets.size_limit import require_drawable
 
 if TYPE_CHECKING:
     from raftcore.recording import Recording

@@ -13,7 +13,7 @@ Finding nothing proves nothing: the search is bounded, and leaves out some very 
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import combinations, count, pairwise
+from itertools import combinations, pairwise
 from typing import NamedTuple, TypeAlias
 
 from msgspec.structs import replace
@@ -214,14 +214,15 @@ def _history(
         for name, logs in final_logs.items()
     }
     # The story is plainer if servers delete entries as rarely as possible.
-    for max_deletions in count():
+    name_by_server = None
+    max_deletions = 0
+    while name_by_server is None:
         plain_servers = {
             name: [server for server, logs in past.items() if _deletions(logs) <= max_deletions]
             for name, past in pasts.items()
         }
         name_by_server = _assign_names(plain_servers)
-        if name_by_server is not None:
-            break
+        max_deletions += 1
 
     server_by_name = {name: server for server, name in name_by_server.items()}
     history = []

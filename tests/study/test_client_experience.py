@@ -93,6 +93,25 @@ def test_a_client_that_gives_up_and_tries_again_keeps_waiting():
     assert availability(cluster)["longest_wait_ms"] == pytest.approx(3_000, abs=1)
 
 
+def test_a_share_that_leaves_out_most_commands_comes_with_a_warning():
+    cluster = Cluster(size=3)
+    cluster.start_workload(rate=40, read_share=0)
+    cluster.run_for(500)
+    cluster.crash(*cluster.followers)
+    cluster.run_for(900)
+    with pytest.warns(UserWarning, match="deadline_ms"):
+        availability(cluster)
+
+
+def test_a_long_search_for_the_leader_of_a_large_cluster_comes_with_a_warning():
+    cluster = Cluster(size=15)
+    cluster.crash(*cluster.server_ids[:7])
+    cluster.run_until_elected()
+    cluster.client().set("x", 1)
+    with pytest.warns(UserWarning, match="client_retry_ms"):
+        availability(cluster)
+
+
 def test_a_failed_transfer_is_an_outage_of_its_targets_fault():
     run = with_fault(transfer_to_crashed_server).recording
     (outage,) = run.outages.query("cause != 'start'").itertuples()

@@ -201,7 +201,7 @@ def test_the_servers_are_those_that_the_logs_name(
         (["S1", "S2", "S9999"], "none for S3;"),
         (["S1", "S2", "C1"], "'C1'.*S1, S2"),
         ([0, 1, 2], "for 0,.*S1, S2"),
-        ([f"S{number}" for number in range(1, 11)], "10 servers"),
+        ([f"S{number}" for number in range(1, 101)], "100 servers"),
     ],
 )
 def test_no_server_is_added_to_those_that_the_logs_name(

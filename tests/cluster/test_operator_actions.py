@@ -160,12 +160,6 @@ def test_the_membership_can_not_change_without_a_leader() -> None:
     assert cluster.server_ids == ("S1", "S2", "S3")
 
 
-def test_a_cluster_has_nine_servers_at_most() -> None:
-    cluster = led(9)
-    with pytest.raises(ControlError, match=r"9 servers.*maximum"):
-        cluster.create_server()
-
-
 # ---- membership
 
 

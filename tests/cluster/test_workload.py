@@ -67,12 +67,13 @@ def test_by_default_there_are_enough_clients_for_the_rate(rate, config):
         (3, Config(delay_ms=(0, 40), delay_quantiles=(0, 0.1, 0.2, 1), reply_delays_ms=(1, 3))),
     ],
 )
+@pytest.mark.filterwarnings("ignore:These stale reads")
 def test_too_few_clients_get_one_warning_with_the_rate_that_they_manage(size, config):
     cluster = Cluster(size, seed=1, config=config)
     cluster.run_until_elected()
     with pytest.warns(UserWarning, match="clients=4 .* 300 ") as caught:
         cluster.start_workload(clients=4, rate=300)
-    [warning] = caught
+    [warning] = [warning for warning in caught if "stale" not in str(warning.message)]
     assert warning.filename == __file__
     cluster.run_for(2_000)
     cluster.fork(cluster.now_ms)  # another warning would be an error

@@ -57,7 +57,7 @@ def test_the_configured_network_counts_too(config: Config) -> None:
     cluster.run_for(1_000)
 
     assert cluster_status(cluster.view).tone == "alarm"
-    assert "(S1), (S2) and (S3)" in why_no_leader(cluster.view)
+    assert "S1, S2 and S3 are separated" in why_no_leader(cluster.view)
     assert not eligible_leaders(cluster.view, config)
 
 

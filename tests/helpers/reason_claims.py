@@ -219,8 +219,8 @@ STATEMENTS: dict[str, Check] = {
     "<N> of the <N> other servers": lambda t, some, total: (
         (some, total) == (len(t.others() & t.supporters()), len(t.others()))
     ),
-    r"(\d+ of \d+ old and \d+ of \d+) new": lambda t, of: (
-        pairs(of) == t.tally(t.supporters() if t.me.role is LEADER else t.me.votes)
+    r"(votes of \d+ of \d+ old and \d+ of \d+|\d+ of \d+ old and \d+ of \d+ new voters support)": (
+        lambda t, of: pairs(of) == t.tally(t.supporters() if t.me.role is LEADER else t.me.votes)
     ),
     "each need a majority": lambda t: any(t.state[s].configuration.is_joint for s in t.alive),
     r"<S> \(term <N>\) (can|can't) commit": lambda t, s, term, can: (

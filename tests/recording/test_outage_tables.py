@@ -79,9 +79,9 @@ def test_an_outage_lasts_as_long_as_no_leader_can_commit(seed: int) -> None:
         out = (outages["from_ms"] <= moment) & ~(outages["to_ms"] <= moment)
         if not can_commit(cluster, moment):
             assert out.any(), moment
-        elif out.any():  # the leader has a quorum, but waits for a commit
+        elif out.any():  # the leader has a quorum, but waits for a commit or a transfer
             leaders = cluster.trace.view_at(moment).leaders
-            assert any(it.commit_index < it.log.last_index for it in leaders), moment
+            assert any(it.transfer or it.commit_index < it.log.last_index for it in leaders), moment
     assert all(before.to_ms <= after.from_ms for before, after in pairwise(outages.itertuples()))
     assert (outages["duration_ms"].dropna() > 0).all()
 

@@ -189,8 +189,8 @@ def test_a_file_of_another_format_is_refused(good, tmp_path):
 
 
 def test_a_header_with_impossible_values_is_refused(good, tmp_path):
-    error = refused(tmp_path / "run.parquet", forged(good, scenario={"size": 10, "seed": 1}))
-    assert "is a damaged recording: a cluster can't have 10 servers" in error
+    error = refused(tmp_path / "run.parquet", forged(good, scenario={"size": 100, "seed": 1}))
+    assert "is a damaged recording: a cluster can't have 100 servers" in error
     impossible = {
         "size": 3,
         "seed": 1,

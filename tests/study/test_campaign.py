@@ -65,7 +65,7 @@ def crash_unknown_server(seed: int) -> Cluster:
     if seed == 4:
         raise ValueError("\ud83d")
     if seed == 6:
-        Cluster(size=60)
+        Cluster(size=160)
     return cluster
 
 
@@ -145,7 +145,7 @@ def test_rows_are_the_same_with_any_executor(workers):
 def test_exception_is_a_row_with_its_scenario(workers):
     rows = measured(crash_unknown_server, seeds=7, executor=workers)
     assert rows["failure"].notna().tolist() == [seed in (3, 4, 6) for seed in range(7)]
-    assert rows["failure"][6].startswith("ConfigError: a cluster can't have 60 servers")
+    assert rows["failure"][6].startswith("ConfigError: a cluster can't have 160 servers")
     assert rows["failure"][4].startswith(r"ValueError: \ud83d (line ")
     failed = rows.loc[3]
     assert failed["failure"].startswith("ServerNotFound: no server 'S9'")
@@ -349,7 +349,7 @@ def test_mistake_in_the_functions_ends_the_campaign(
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.parametrize("impossible, seeds", [([60], 21), (range(60, 81), 1)])
+@pytest.mark.parametrize("impossible, seeds", [([160], 21), (range(160, 181), 1)])
 def test_points_at_which_every_run_fails_do_not_end_a_sweep(
     impossible, seeds, monkeypatch: pytest.MonkeyPatch
 ):

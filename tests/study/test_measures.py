@@ -202,6 +202,7 @@ def test_commands_that_wait_at_their_client_count_for_latency_and_as_unanswered(
 
 
 @pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:Most of this latency")
 def test_on_a_lossy_network_the_unanswered_share_is_that_of_all_submitted_commands():
     with pytest.warns(UserWarning, match="clients=5"):
         run = under_load(0, loss=0.3, clients=5)
@@ -220,4 +221,5 @@ def test_a_run_that_never_has_a_leader_is_one_outage():
     cluster.partition({"S1"}, {"S2"}, {"S3"})
     cluster.run_for(1_000)
     expected = {"availability": 0, "outages": 1, "longest_outage_ms": 1_000}
+    expected |= {"answered_in_time": None, "longest_wait_ms": None}
     assert measures.availability(cluster) == expected

@@ -89,6 +89,7 @@ def test_leases_answer_as_many_commands_as_the_log_but_sooner_and_with_fewer_mes
         assert lease[name] < 0.7 * log[name], name
 
 
+@pytest.mark.filterwarnings("ignore:Most of this latency", "ignore:answered_in_time leaves")
 def test_under_overload_throughput_stays_flat_and_latency_grows_with_the_run():
     # One entry in each round trip makes about 30 a second.
     bottleneck = {"max_entries_per_message": 1, "max_messages_in_flight": 1, "commands_per_s": 100}

@@ -95,7 +95,7 @@ TEXT = Scenario(size=3, seed=7, actions=ACTIONS).to_json()
             TEXT.replace('"power_loss"', '"powerloss"'),
             "damaged scenario: Object contains unknown field `powerloss`",
         ),
-        (TEXT.replace('"size": 3', '"size": 99'), "a cluster can't have 99 servers"),
+        (TEXT.replace('"size": 3', '"size": 100'), "a cluster can't have 100 servers"),
     ],
 )
 def test_invalid_file_is_refused_by_name(text: str, said: str) -> None:

@@ -208,8 +208,8 @@ def test_refused_action_creates_no_server(subtests: pytest.Subtests) -> None:
         ((act.Submit(0.0, "C1", Set("x", "v" * 2_000_000)),), "the value is 2,000,000 bytes long"),
         ((act.Submit(0.0, "Bob", Set("x", "1")),), "names 'Bob'"),
         (
-            tuple(act.CreateServer(0.0, f"S{n}") for n in range(4, 11)),
-            "S10.*at most 9 servers",
+            tuple(act.CreateServer(0.0, f"S{n}") for n in range(4, 101)),
+            "S100.*at most 99 servers",
         ),
         ((act.Crash(0.0, "S4"), act.CreateServer(0.0, "S4")), "names 'S4'"),
         ((act.SetClockRate(0.0, "S1", 1e6),), "rate=1000000.0 must be"),

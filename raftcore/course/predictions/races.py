@@ -32,6 +32,8 @@ FREE_SETTINGS = {
     "election_timeout_ms",
     "heartbeat_ms",
     "delay_ms",
+    "bandwidth_mbps",
+    "overload_protection",
     "sync_ms",
     "max_entries_per_message",
     "max_bytes_per_message",

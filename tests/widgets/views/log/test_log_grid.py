@@ -107,7 +107,7 @@ def test_the_progress_of_each_follower_is_explained():
     assert [row["progress_state"] for row in rows] == ["", "probe", "replicate", "snapshot"]
     assert [(row["match"], row["next"]) for row in rows] == [(None, None), (1, 5), (1, 5), (1, 5)]
     for row, source in zip(rows[1:], ["§5.3", "thesis 10.2.2", "§7"], strict=True):
-        assert row["progress_tooltip"] == Mentions(f"{row['id']} … S1 … 1 … 5 … {source}")
+        assert row["progress_tooltip"] == Mentions(f"S1 … {row['id']} … 1 … 5 … {source}")
 
 
 def test_entries_that_show_a_violation_are_marked():

@@ -73,8 +73,11 @@ def test_the_links_repeat_their_calls_with_a_warning() -> None:
     assert diff(unprotected_run, scripted_run()) is not None
 
 
-def test_the_answers_keep_their_score_and_their_runs() -> None:
-    assert score(FILES / "answers.json").right == 2
+def test_the_answers_keep_their_runs() -> None:
+    result = score(FILES / "answers.json")
+    # The first is about an election of several rounds, which its question refuses since 1.5.0.
+    assert [answer.is_right for answer in result.answers] == [False, True]
+    assert "one round of election" in repr(result)
     scripted_answer, student_answer = load_answers(FILES / "answers.json")
     assert scripted_answer.scenario == scripted_run().scenario
     assert student_answer.digest == run_digest(student_answer.restore().run.trace)

@@ -18,7 +18,7 @@ from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.scenario import MAX_SERVERS
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 
 OUTPUT = "  "
 """Begins each line of output. Every other line is a command, a comment or empty."""
@@ -78,7 +78,7 @@ class TranscriptPlayer:
         """
         match command:
             case ["cluster", size, *options]:
-                self._start_cluster(_number(size, 1, MAX_SERVERS), options)
+                self._start_cluster(_number(size, 1, SMALL_CLUSTER), options)
             case _ if not hasattr(self, "_network"):
                 raise ValueError("no server runs yet; begin with cluster 3")
             case ["log", names, first_term, *terms]:

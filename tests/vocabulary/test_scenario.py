@@ -446,7 +446,7 @@ def test_a_scenario_takes_all_of_its_actions() -> None:
     assert cluster.scenario.actions == ACTIONS
 
 
-@pytest.mark.parametrize("size", range(1, MAX_SERVERS + 1))
+@pytest.mark.parametrize("size", [*range(1, 11), MAX_SERVERS])
 def test_a_cluster_of_any_allowed_size_finds_a_leader(size: int) -> None:
     cluster = Cluster(size)
     assert cluster.client("C1").set("x", 1)

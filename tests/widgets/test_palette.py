@@ -6,7 +6,7 @@ from itertools import combinations, pairwise, product
 
 import pytest
 
-from raftcore.vocabulary.scenario import MAX_SERVERS
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from widgets.palette import LINE_COLOURS, NO_TERM, TERMS, TINT_PERCENT, term_colour
 
 MIN_DISTANCE = 40.0  # in CIELAB
@@ -78,7 +78,7 @@ def test_twelve_terms_in_a_row_have_different_colours():
 
 
 def test_each_server_has_a_colour_that_no_other_server_and_no_term_has():
-    assert len(LINE_COLOURS) == MAX_SERVERS
+    assert len(LINE_COLOURS) == SMALL_CLUSTER
     pairs = [*combinations(LINE_COLOURS, 2), *product(LINE_COLOURS, TERMS)]
     assert [pair for pair in pairs if distance(*pair) < MIN_DISTANCE / 2] == []
 

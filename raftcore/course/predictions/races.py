@@ -34,6 +34,8 @@ FREE_SETTINGS = {
     "delay_ms",
     "bandwidth_mbps",
     "overload_protection",
+    "regions",
+    "round_trips_ms",
     "sync_ms",
     "max_entries_per_message",
     "max_bytes_per_message",
@@ -49,7 +51,10 @@ FREE_SETTINGS = {
     "client_retry_ms",
     "client_limit_ms",
 }
-"""A plain cluster may have any value for these settings, and has the default for all others."""
+"""A plain cluster may have any value for these settings, and has the default for all others.
+
+Questions that state delays also refuse regions and a limited bandwidth; see `delay_range_ms`.
+"""
 
 
 def require_plain_cluster(run: Cluster) -> None:
@@ -66,9 +71,16 @@ def require_plain_cluster(run: Cluster) -> None:
     for name, server in view.servers.items():
         _require(_is_plain(server, config), f"{name} is paused, or has a different clock or disk")
     for send in view.messages.values():
-        is_on_time = send.deliver_at_ms <= send.at_ms + config.delay_ms[1]
-        _require(is_on_time and send.id not in view.held_ms, f"message {send.id} is delayed")
+        is_on_time = send.deliver_at_ms <= send.at_ms + _longest_delay_ms(config)
+        may_be_queued = config.bandwidth_mbps > 0
+        is_usual = (is_on_time or may_be_queued) and send.id not in view.held_ms
+        _require(is_usual, f"message {send.id} is delayed")
     _require(is_cleanly_split(view), "it has a partial or one-way partition")
+
+
+def _longest_delay_ms(config: Config) -> float:
+    round_trips_ms = [round_trip_ms for _, round_trip_ms in config.round_trips_ms]
+    return config.delay_ms[1] + max(round_trips_ms, default=0) / 2
 
 
 def _is_plain(server: ServerView, config: Config) -> bool:
@@ -136,7 +148,7 @@ def _order_text(arrival_ms: float, expiry_ms: float) -> str:
 
 def _contested_terms(view: ClusterView, candidacies: list[RoleChanged]) -> set[Term]:
     """The terms in which a candidate's requests race with a rival, or with a timer."""
-    request_ms = view.config.sync_ms + view.config.delay_ms[1] + 1  # Stated times are rounded.
+    request_ms = view.config.sync_ms + _longest_delay_ms(view.config) + 1  # for rounding
     terms = {view.servers[name].current_term for name in campaigning(view)}
     for candidacy in candidacies:
         has_rival = sum(other.term == candidacy.term for other in candidacies) > 1

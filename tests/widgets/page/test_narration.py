@@ -28,7 +28,7 @@ def test_each_notable_moment_has_a_sentence():
     beginning, candidacy, election, crash = sentences(cluster)
     assert beginning.startswith("All servers start as followers.")
     assert candidacy == Mentions(f"{leader} … candidate … term 1")
-    assert f"{leader} leads term 1." in election
+    assert f"{leader} leads term 1," in election
     assert crash.startswith(f"{leader}, the leader of term 1, crashes.")
 
 

@@ -1,6 +1,7 @@
 """What a user of `raftcore` waits for."""
 
 import asyncio
+import sys
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
@@ -15,6 +16,7 @@ from raftcore.fuzz import hunt
 from raftcore.live import LiveCluster
 from raftcore.live.benchmark import measure
 from raftcore.recording.table_schemas import TABLES
+from raftcore.vocabulary.scenario import MAX_SERVERS
 from tools.bench.figures import Figure, processor_s
 from tools.bench.runner import ROOT
 
@@ -38,10 +40,14 @@ def simulate() -> Iterator[Figure]:
 
 def large_cluster() -> Iterator[Figure]:
     """The simulator with 51 servers, which get ten writes a second."""
-    cluster = Cluster(size=51, seed=7)
+    size = 51
+    if size > MAX_SERVERS:
+        print(f"Skipped: this commit allows only {MAX_SERVERS} servers", file=sys.stderr)
+        return
+    cluster = Cluster(size=size, seed=7)
     cluster.start_workload(rate=10, read_share=0)
     seconds = processor_s(lambda: cluster.run_for(MINUTE_MS))
-    yield Figure("simulating a minute of 51 servers", seconds, "s")
+    yield Figure(f"simulating a minute of {size} servers", seconds, "s")
 
 
 def recording() -> Iterator[Figure]:

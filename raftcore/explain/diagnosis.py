@@ -230,7 +230,10 @@ def _without_majority(view: ClusterView, wait: Wait) -> Diagnosis:
         obstacles += _dividing_links(view, [name for name in voters if name not in stopped_names])
     elif _smallest_restarts(view, ()):  # Restarts would give a leader that a party can't reach.
         obstacles += _dividing_links(view, sorted(running_voters))
-        obstacles += _broken_links(view, wait.parties, voters)
+        for link in _broken_links(view, wait.parties, voters):
+            reverse_link = Obstacle(link.kind, link.peer, link.address)
+            if link not in obstacles and reverse_link not in obstacles:  # A party can be a voter.
+                obstacles.append(link)
     else:
         obstacles += _dividing_links(view, voters)
     if not repairs:

@@ -1,8 +1,9 @@
 """Forks show which repairs end a wait, and the diagnosis names those faults and no others.
 
 A wait lasts if it is not over after 3 s in an untouched fork. A fault is a cause if it belongs to a
-minimal set of faults whose repair ends the wait, and is innocent otherwise. Forks also check the
-other claims in the answers of Why?.
+minimal set of faults whose repair ends the wait. An answer that says why no leader can get a
+majority may also name the causes of that, which are found in the same way. All other faults are
+innocent. Forks also check the other claims in the answers of Why?.
 """
 
 import re
@@ -48,12 +49,20 @@ class Trial(NamedTuple):
     seed: int
     diagnosis: Diagnosis
     causes: set[Fault]
+    causes_of_no_majority: set[Fault]
 
     @property
-    def verdicts(self) -> list[bool]:
-        """Whether each obstacle is due to a cause."""
+    def names_a_cause(self) -> bool:
+        return any(self._verdicts(self.causes))
+
+    @property
+    def names_an_innocent_fault(self) -> bool:
+        return not all(self._verdicts(self.causes | self.causes_of_no_majority))
+
+    def _verdicts(self, faults: set[Fault]) -> list[bool]:
+        """Whether each obstacle is due to one of these faults."""
         obstacles = self.diagnosis.obstacles
-        return [any(fault.explains(obstacle) for fault in self.causes) for obstacle in obstacles]
+        return [any(fault.explains(obstacle) for fault in faults) for obstacle in obstacles]
 
 
 def links(side: list[str], other_side: list[str]) -> frozenset[frozenset[str]]:
@@ -163,12 +172,23 @@ def find_causes(cluster: Cluster, faults: list[Fault], is_over: Condition) -> se
     return set().union(*cures)
 
 
+def find_causes_of_no_majority(cluster: Cluster, faults: list[Fault]) -> set[Fault]:
+    commit_index = max(server.commit_index for server in cluster.view.servers.values())
+
+    def has_committed_more(view: ClusterView) -> bool:
+        return any(leader.commit_index > commit_index for leader in view.leaders)
+
+    if ends(cluster.fork(), has_committed_more):  # The replies were already on their way.
+        return set()
+    return find_causes(cluster, faults, has_committed_more)
+
+
 def lasting_waits(seed: int) -> Iterator[Trial]:
     random = Random(seed)
     cluster, faults = faulty_cluster(seed, random)
     for gap_ms in ((1, 60), (100, 400), (500, 1_000)):
         cluster.run_for(random.randint(*gap_ms))
-        for wait, is_over, _ in waits(cluster.view):
+        for wait, is_over, answer in waits(cluster.view):
             diagnosis = diagnose(cluster.view, wait)
             if ends(cluster.fork(), is_over):
                 is_hopeless = diagnosis.outlook is Outlook.NO_MAJORITY or diagnosis.minority
@@ -176,17 +196,44 @@ def lasting_waits(seed: int) -> Iterator[Trial]:
                 continue
             for repair in diagnosis.repairs:
                 assert ends(fork_with(cluster, repair), is_over), f"seed {seed}: {repair}"
-            yield Trial(seed, diagnosis, find_causes(cluster, faults, is_over))
+            causes = find_causes(cluster, faults, is_over)
+            causes_of_no_majority = set()
+            if "no leader can get" in answer:
+                causes_of_no_majority = find_causes_of_no_majority(cluster, faults)
+            yield Trial(seed, diagnosis, causes, causes_of_no_majority)
 
 
 def test_a_lasting_wait_has_a_true_cause_and_the_advised_repairs_end_it() -> None:
     seeds = sample(range(5_000, 5_400), every=20)
     trials = [trial for seed in seeds for trial in lasting_waits(seed)]
     assert trials
-    assert not [trial for trial in trials if not any(trial.verdicts)]
+    assert not [trial for trial in trials if not trial.names_a_cause]
     # A second fault of the links may be named with the cause.
-    seeds_with_innocent_faults = {trial.seed for trial in trials if not all(trial.verdicts)}
+    seeds_with_innocent_faults = {trial.seed for trial in trials if trial.names_an_innocent_fault}
     assert len(seeds_with_innocent_faults) <= ceil(len(seeds) / 100)
+
+
+@pytest.mark.parametrize("stop", ["crash", "pause"])
+@pytest.mark.parametrize("leader_fault", ["can't send", "can't receive"])
+@pytest.mark.parametrize("follower_fault", ["can't send", "can't receive"])
+def test_no_link_is_named_twice(stop: str, leader_fault: str, follower_fault: str) -> None:
+    cluster = Cluster(size=5, seed=7)
+    cluster.client().set("x", 1)
+    leader = cluster.run_until_converged()
+    follower, stopped_follower, *_ = cluster.followers
+    for name, fault in ((leader, leader_fault), (follower, follower_fault)):
+        peers = [peer for peer in cluster.server_ids if peer != name]
+        direction = ([name], peers) if fault == "can't send" else (peers, [name])
+        Fault("one_way", direction, frozenset()).inject(cluster)
+    getattr(cluster, stop)(stopped_follower)
+    cluster.submit("SET x 2")
+    cluster.run_for(60)
+    questions = list(waits(cluster.view))
+    assert questions
+    for wait, _, answer in questions:
+        obstacles = diagnose(cluster.view, wait).obstacles
+        places = {frozenset((obstacle.address, obstacle.peer)) for obstacle in obstacles}
+        assert len(places) == len(obstacles), answer
 
 
 # ---- the other claims of an answer

@@ -321,3 +321,16 @@ def test_each_claim_of_an_answer_is_true(first_seed: int) -> None:
                 claims = false_claims(cluster, answer, is_over)
                 mistakes += [f"seed {seed}: {claim}: {answer}" for claim in claims]
     assert not mistakes, "\n".join(mistakes)
+
+
+@pytest.mark.parametrize("crash_count", range(5))
+def test_heartbeats_are_said_to_arrive_only_if_a_follower_is_running(crash_count: int) -> None:
+    cluster = Cluster(size=5, seed=7)
+    leader = cluster.run_until_converged()
+    followers = cluster.followers
+    Fault("one_way", (followers, [leader]), frozenset()).inject(cluster)
+    for follower in followers[:crash_count]:
+        cluster.crash(follower)
+    cluster.run_for(1_000)
+    is_follower_running = crash_count < len(followers)
+    assert ("heartbeats" in why_no_leader(cluster.view)) == is_follower_running

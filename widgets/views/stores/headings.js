@@ -15,7 +15,8 @@ export function labelOf(group, state) {
 export function drawHeadings(node, groups, state) {
   const headings = groups.map((group) => wordsOf(group, state));
   const hidesLag = groups.length === 1 && state.columns.length > 1;
-  if (hidesLag) headings[0].push({ text: STORES.othersLag, title: STORES.aboutOthersLag });
+  if (hidesLag)
+    headings[0].push({ text: STORES.othersLag, title: STORES.aboutOthersLag, class: "rl-lag" });
   const makeWord = (/** @type {Word} */ { text, ...attributes }) => html("small", attributes, text);
   setChildren(
     node,

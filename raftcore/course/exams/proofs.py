@@ -94,7 +94,9 @@ def _logs_before(term: Term, problem: Problem) -> list[Log]:
     # had it all the time. Logs that contradict each other were on different servers.
     old_logs = [log.end for old_term, log in leader_logs.items() if old_term < term]
     branches = [
-        log for log in old_logs if not any(begins_with(it, log) for it in old_logs if it != log)
+        log
+        for log in old_logs
+        if not any(begins_with(other_log, log) for other_log in old_logs if other_log != log)
     ]
     if not _knows_leaders_from(term, problem):
         return branches

@@ -72,7 +72,8 @@ def _with_changing_leaders(history: list[Leadership]) -> list[Leadership]:
         leader = leadership.leader
         if leader != history[number + 1].leader:
             continue
-        logs_before_and_after = [it.logs for it in history[max(number - 1, 0) : number + 1]]
+        recent_leaderships = history[max(number - 1, 0) : number + 1]
+        logs_before_and_after = [leadership.logs for leadership in recent_leaderships]
         for name in leadership.logs:
             if name != leader and all(logs[name] == logs[leader] for logs in logs_before_and_after):
                 history[number] = leadership._replace(leader=name)
@@ -134,7 +135,9 @@ class _Search:
         """Whether no server can still have some entry from before this term that a log shows."""
         all_logs = frozenset[Log]().union(*options)
         needed_logs = [log.end for old_term, log in self._leader_logs.items() if old_term < term]
-        return not all(any(begins_with(log, needed) for log in all_logs) for needed in needed_logs)
+        return not all(
+            any(begins_with(log, needed_log) for log in all_logs) for needed_log in needed_logs
+        )
 
     def _possible_leader_logs(self, term: Term, options: Options) -> Iterator[LeaderLog]:
         if term in self._leader_logs:
@@ -190,7 +193,7 @@ def _after_replication(election: _Election, leader_log: Log) -> Options:
     options = []
     for logs in election.options:
         new_logs = [
-            prefix for prefix in prefixes if not all(begins_with(it, prefix) for it in logs)
+            prefix for prefix in prefixes if not all(begins_with(log, prefix) for log in logs)
         ]
         options.append(logs.union(new_logs))
     options[election.winner] = frozenset([leader_log])

@@ -148,7 +148,8 @@ def _order_text(arrival_ms: float, expiry_ms: float) -> str:
 
 def _contested_terms(view: ClusterView, candidacies: list[RoleChanged]) -> set[Term]:
     """The terms in which a candidate's requests race with a rival, or with a timer."""
-    request_ms = view.config.sync_ms + _longest_delay_ms(view.config) + 1  # for rounding
+    # The extra millisecond allows for the rounding of the stated times.
+    request_ms = view.config.sync_ms + _longest_delay_ms(view.config) + 1
     terms = {view.servers[name].current_term for name in campaigning(view)}
     for candidacy in candidacies:
         has_rival = sum(other.term == candidacy.term for other in candidacies) > 1

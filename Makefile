@@ -63,7 +63,7 @@ help:
 	@echo 'make conda-check   create the conda environment in build/conda, and run the tour and some tests in it'
 	@echo 'make wheel-check   check that the lab installs without a compiler, for each supported Python and system'
 	@echo 'make fuzz     test Raft in $(RUNS) random runs'
-	@echo 'make mutants  change the code in small ways, and list changes that no test detects (PACKAGE=raftcore/storage SAMPLE=200)'
+	@echo 'make mutants  change the code in small ways, and list changes that no test detects (SINCE=main SAMPLE=200, or PACKAGE=raftcore/storage)'
 	@echo 'make bench    measure speed, and write docs/benchmarks.md; or compare: AGAINST=main ONLY="simulate frame" REPEAT=9'
 	@echo 'make bench-search  hunt every planted bug five times, which can take an hour (ONLY="7 27c")'
 	@echo 'make pictures make the pictures of README.md in a real browser'
@@ -280,7 +280,7 @@ fuzz: $(TOOLS)
 	@$(HERE)/python -c 'import sys; from raftcore.fuzz import hunt; found = hunt(seeds=$(RUNS), keep_going=True); sys.exit(found and found.as_code())'
 
 mutants: $(EXTRAS)
-	@$(HERE)/python -m tools.mutation --sample $(SAMPLE) $(if $(AGAIN),--again) $(PACKAGE)
+	@$(HERE)/python -m tools.mutation --sample $(SAMPLE) $(if $(SINCE),--since '$(SINCE)') $(if $(AGAIN),--again) $(PACKAGE)
 
 bench: $(BENCH)
 	@$(HERE)/python -m tools.bench $(if $(AGAINST),--against '$(AGAINST)') $(if $(REPEAT),--repeat $(REPEAT)) $(ONLY)

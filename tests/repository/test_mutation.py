@@ -1,4 +1,4 @@
-"""The tool behind `make mutants` works with the installed mutmut, on a project of one class."""
+"""The tool behind `make mutants` works with the installed mutmut, on a very small project."""
 
 import re
 import shutil
@@ -10,16 +10,22 @@ import pytest
 from helpers.needs import needs_posix, skip_or_fail
 from helpers.paths import ROOT
 
+pytestmark = [pytest.mark.slow, needs_posix("mutmut")]
+
 SETTINGS = """
 [tool.mutmut]
-source_paths = ["raftcore"]
-type_check_command = ["mypy", "--output", "json", "--follow-imports", "skip", "raftcore"]
-pytest_add_cli_args_test_selection = ["tests"]
+source_paths = ["raftcore", "widgets"]
+
+[tool.mypy]
+packages = ["raftcore", "widgets"]
+
+[tool.pytest.ini_options]
+pythonpath = ["."]
 """
 
 # Without our changes, mutmut would skip the property, mutate the sentence, and remove the
 # parentheses together with `not`, which is a syntax error.
-CODE = """
+TERM = """
 class Term:
     number = 1
 
@@ -42,29 +48,107 @@ def test_terms_grow():
     assert Term().following > 1
 """
 
+RING = """
+from functools import cache
+
+@cache
+def radius(servers: int = 3) -> int:
+    return servers
+
+def untested() -> bool:
+    return True
+"""
+
+# Only the first test sets up the fixture, and only the second can notice a mutant.
+TEST_WITH_A_THREAD = """
+from concurrent.futures import ThreadPoolExecutor
+import pytest
+from widgets.ring import radius
+
+radius()
+
+@pytest.fixture(scope="module")
+def size():
+    with ThreadPoolExecutor() as executor:
+        return executor.submit(radius).result()
+
+def test_it_has_a_size(size):
+    assert size
+
+def test_the_size(size):
+    assert size == 3
+"""
+
 PROJECT = {
+    ".gitignore": "build\n",
     "pyproject.toml": SETTINGS,
     "raftcore/__init__.py": "",
-    "raftcore/term.py": CODE,
+    "raftcore/term.py": TERM,
+    "raftcore/workers.py": "count_cores = lambda cores: 2",
+    "widgets/__init__.py": "",
+    "tests/quick.txt": "tests/test_term.py\n",
     "tests/test_term.py": WEAK_TEST,
     "tools/__init__.py": "",
 }
 
 
-@pytest.mark.slow
-@needs_posix("mutmut")
-def test_mutants_are_rejected_killed_or_reported_as_survivors(tmp_path):
+@pytest.fixture
+def project(tmp_path):
     if not find_spec("mutmut"):
         skip_or_fail("needs mutmut, which `make test-slow` installs")
-    for name, text in PROJECT.items():
-        (tmp_path / name).parent.mkdir(exist_ok=True)
-        (tmp_path / name).write_text(text, encoding="utf-8")
+    write(tmp_path, PROJECT)
     shutil.copytree(ROOT / "tools" / "mutation", tmp_path / "tools" / "mutation")
+    identity = ["-c", "user.name=Ada", "-c", "user.email=ada@example.org"]
+    for arguments in (["init"], ["add", "."], [*identity, "commit", "--message=first"]):
+        subprocess.run(["git", *arguments], cwd=tmp_path, capture_output=True, check=True)
+    return tmp_path
 
-    command = [sys.executable, "-m", "tools.mutation", "raftcore"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, encoding="utf-8", check=False)
 
-    assert done.returncode == 0, done.stdout + done.stderr
+def write(folder, files):
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text, encoding="utf-8")
+
+
+def run_tool(project, *arguments, succeeds=True):
+    command = [sys.executable, "-m", "tools.mutation", *arguments]
+    process = subprocess.run(
+        command, cwd=project, capture_output=True, encoding="utf-8", check=False
+    )
+    output = process.stdout + process.stderr
+    assert (process.returncode == 0) == succeeds, output
+    return output
+
+
+def changed_lines(output):
+    return re.findall(r"(?m)^\+ +(.*)", output)
+
+
+def test_mutants_are_rejected_killed_or_reported_as_survivors(project):
+    output = run_tool(project, "raftcore")
+
     for count in ("4 mutants", "2 killed", "1 survived"):  # mypy rejects `number: int = None`
-        assert count in done.stdout
-    assert re.findall(r"(?m)^\+ +(.*)", done.stdout) == ["number: int = self.number + 2"]
+        assert count in output
+    assert changed_lines(output) == ["number: int = self.number + 2"]
+
+    write(project, {"tests/test_term.py": WEAK_TEST.replace("> 1", "== 2")})
+    assert "3 killed" in run_tool(project, "raftcore", "--again")
+
+
+def test_only_the_functions_that_changed_since_a_commit_are_mutated(project):
+    changes = {
+        "raftcore/term.py": TERM.replace("return number", "return number  # only a comment"),
+        "widgets/ring.py": RING,
+        "tests/widgets/test_ring.py": TEST_WITH_A_THREAD,
+    }
+    write(project, changes)
+
+    output = run_tool(project, "--since=HEAD")
+
+    for count in ("2 mutants", "1 killed", "1 not called"):
+        assert count in output
+    assert changed_lines(output) == ["return False"]
+
+
+def test_an_unknown_commit_is_refused(project):
+    assert "no-such-branch" in run_tool(project, "--since=no-such-branch", succeeds=False)

@@ -1,1 +1,1 @@
-"""Mutation testing of the packages that safety rests on: make mutants."""
+"""Mutation testing: make mutants."""

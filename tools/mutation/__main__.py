@@ -1,173 +1,119 @@
-"""python -m tools.mutation [--sample 200] [--again] [package …]: change the code in small ways, and
-report those that no test notices.
+"""python -m tools.mutation [--since commit] [--sample 200] [--again] [package …]: change the code
+in small ways, and report the changes that no test notices.
 
-mutmut generates the mutants; pyproject.toml selects the tests. This module chooses the mutants,
-counts them by package and prints the survivors. docs/develop/mutation_testing.md explains the
-figures.
+This module chooses the mutants, keeps their results and prints the survivors.
+docs/develop/mutation_testing.md explains the figures.
 """
 
 import argparse
-import os
-import resource
-import sys
+import json
 from collections import Counter
-from hashlib import sha256
 from math import sqrt
 from pathlib import Path
 
-from mutmut.__main__ import CatchOutput, create_mutants
-from mutmut.mutation.data import SourceFileMutationData
-from mutmut.mutation.diff_apply import get_diff_for_mutant
-from mutmut.stats import status_by_exit_code
-from mutmut.utils.file_utils import (
-    copy_also_copy_files,
-    copy_src_dir,
-    setup_source_paths,
-    walk_mutatable_files,
-)
+from tools.mutation.call_records import choose_tests
+from tools.mutation.functions import changed_files, find_functions
+from tools.mutation.mutant_generation import Mutant, mutants_of
+from tools.mutation.mutant_tests import MutantTests, Status
+from tools.mutation.type_check import viable_mutants
 
-from tools.mutation import mutant_activation, mutant_generation, mutant_tests, type_check
-
-ROOT = Path(__file__).parents[2]
-WORK = ROOT / "build" / "mutation"  # mutmut writes next to its sources
-PACKAGES = (
-    "raftcore/consensus",
-    "raftcore/user_code",
-    "raftcore/storage",
-    "raftcore/statemachine",
-    "raftcore/checks",
-    "raftcore/explain",
-    "raftcore/trace",
-    "raftcore/vocabulary",
-)
-MOST_MEMORY_BYTES = 6 << 30
-REJECTED = 37  # mutmut's exit code
-ALIVE = ("survived", "no tests")
-MOST_CPU_S, MOST_CPU_AGAIN_S = 3.0, 15.0
-"""Processor time of all tests of one mutant."""
+PRODUCT = (Path("raftcore"), Path("widgets"))
+WORK = Path("build/mutation").absolute()
+UNDETECTED = (Status.SURVIVED, Status.NOT_CALLED)
+BUDGET_S = 5.0
+BUDGET_AGAIN_S = 20.0
 
 
-def main() -> int:
-    """Test the chosen mutants. Returns 0, whatever the result."""
+def main() -> None:
+    """Test the chosen mutants. Survivors are not an error."""
+    args = _parse_arguments()
+    WORK.mkdir(parents=True, exist_ok=True)
+    functions = find_functions(args.packages or PRODUCT, args.since)
+    print(f"Generating the mutants of {len(functions):,} functions …", flush=True)
+    mutants = [mutant for function in functions for mutant in mutants_of(function)]
+    sample = _viable_sample(mutants, args.sample or len(mutants))
+    if not sample:
+        print("There are no viable mutants to test.")
+        return
+
+    results = Results(WORK / "results.json")
+    to_test = (None, *UNDETECTED) if args.again else (None,)
+    untested = [mutant for mutant in sample if results.status(mutant) in to_test]
+    if untested:
+        budget_s = BUDGET_AGAIN_S if args.again else BUDGET_S
+        changes = changed_files(args.since) if args.since else []
+        test_paths = choose_tests([mutant.function for mutant in sample], changes)
+        MutantTests(functions, untested, budget_s, WORK, results.save).run(test_paths)
+    _report(len(mutants), sample, results)
+
+
+def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m tools.mutation")
     parser.add_argument(
-        "packages",
-        nargs="*",
-        metavar="package",
-        default=PACKAGES,
-        help=f"or file, of {', '.join(PACKAGES)}",
+        "packages", nargs="*", type=Path, metavar="package", help="or file, in raftcore or widgets"
     )
+    parser.add_argument("--since", help="only the functions that have changed since this commit")
+    parser.add_argument("--sample", type=int, default=0, help="number of viable mutants (0: all)")
     parser.add_argument(
-        "--sample", type=int, default=0, help="number of viable mutants per package (0: all)"
+        "--again", action="store_true", help="test earlier survivors again, with more tests"
     )
-    parser.add_argument(
-        "--again",
-        action="store_true",
-        help="test only the survivors of earlier runs, with more tests",
-    )
-    given = parser.parse_args()
-    resource.setrlimit(resource.RLIMIT_AS, (MOST_MEMORY_BYTES, MOST_MEMORY_BYTES))
-    # for mypy
-    os.environ["PATH"] = os.pathsep.join((str(Path(sys.executable).parent), os.environ["PATH"]))
-    _generate()
-    results = Results()
-    chosen = {package: results.sample(package, given.sample) for package in given.packages}
-    to_test, most_cpu_s = (
-        (ALIVE, MOST_CPU_AGAIN_S) if given.again else (("not checked",), MOST_CPU_S)
-    )
-    mutant_tests.run(
-        [name for names in chosen.values() for name in names if results.status(name) in to_test],
-        most_cpu_s,
-        results.save,
-    )
-    for package, names in chosen.items():
-        _report(package, names, results)
-    return 0
+    args = parser.parse_args()
+    if not args.packages and not args.since:
+        parser.error("name a commit or a package, as in SINCE=main or PACKAGE=raftcore/storage")
+    for package in args.packages:
+        if not package.exists() or not any(map(package.is_relative_to, PRODUCT)):
+            parser.error(f"{package} is not a folder or file in raftcore or widgets")
+    if args.sample < 0:
+        parser.error(f"the sample must be 0 or more, not {args.sample}")
+    return args
 
 
-def _generate() -> None:
-    mutant_generation.prepare()
-    mutant_activation.prepare()
-    WORK.mkdir(parents=True, exist_ok=True)
-    os.chdir(WORK)
-    for name in ("pyproject.toml", "raftcore", "tests", "widgets"):
-        if not Path(name).is_symlink():
-            Path(name).symlink_to(ROOT / name)
-    Path("mutants").mkdir(exist_ok=True)
-    print("Generating mutants …", flush=True)
-    with CatchOutput():
-        copy_src_dir()
-        copy_also_copy_files()
-        create_mutants(1)
-    setup_source_paths()
+def _viable_sample(mutants: list[Mutant], size: int) -> list[Mutant]:
+    """Viable mutants, in a fixed random order: a larger sample contains the smaller ones."""
+    candidates = sorted(mutants, key=lambda mutant: mutant.key)
+    batch_size = 4 * size  # about a third are viable
+    sample: list[Mutant] = []
+    while candidates and len(sample) < size:
+        print("Checking types …", flush=True)
+        sample += viable_mutants(candidates[:batch_size], WORK / "types")
+        del candidates[:batch_size]
+    return sample[:size]
 
 
 class Results:
-    """The result of each mutant, in files that mutmut keeps until the function changes."""
+    """The status of each mutant, which is kept in a file until its function changes."""
 
-    def __init__(self) -> None:
-        self.files: dict[str, SourceFileMutationData] = {}
-        """By mutant."""
-        print("Checking types …", flush=True)
-        rejected = type_check.rejected_mutants()
-        for path in walk_mutatable_files():
-            data = SourceFileMutationData(path=path)
-            data.load()
-            data.meta_path = data.meta_path.absolute()  # the tests run in another folder
-            data.exit_code_by_key |= dict.fromkeys(
-                rejected & data.exit_code_by_key.keys(), REJECTED
-            )
-            self.files |= dict.fromkeys(data.exit_code_by_key, data)
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        self._statuses = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
 
-    def status(self, mutant: str) -> str:
-        return status_by_exit_code[self.files[mutant].exit_code_by_key[mutant]]
+    def status(self, mutant: Mutant) -> str | None:
+        return self._statuses.get(mutant.key)
 
-    def save(self, mutant: str, exit_code: int) -> None:
-        self.files[mutant].exit_code_by_key[mutant] = exit_code
-        self.files[mutant].save()
-
-    def of(self, package: str) -> list[str]:
-        """The mutants of a package or file."""
-        return [
-            name for name, data in self.files.items() if Path(data.path).is_relative_to(package)
-        ]
-
-    def sample(self, package: str, size: int) -> list[str]:
-        """Viable mutants, in a random order that is always the same: a larger sample contains the
-        smaller ones.
-        """
-        viable = [name for name in self.of(package) if self.status(name) != "caught by type check"]
-        viable.sort(key=lambda name: sha256(name.encode()).digest())
-        return viable[:size] if size else viable
+    def save(self, mutant: Mutant, status: Status) -> None:
+        self._statuses[mutant.key] = status
+        self._path.write_text(json.dumps(self._statuses), encoding="utf-8")
 
 
-def _report(package: str, names: list[str], results: Results) -> None:
-    counts = Counter(map(results.status, names))
-    alive = sorted(name for name in names if results.status(name) in ALIVE)
-    for name in alive:
-        print(
-            f"\n# {name}: {results.status(name)}\n"
-            f"{get_diff_for_mutant(name, path=results.files[name].path)}"
-        )
-    low, high = _interval(len(alive), len(names))
-    print(
-        f"\n{package}: {len(results.of(package)):,} mutants, "
-        f"{len(results.sample(package, 0)):,} of them viable."
-    )
-    print(
-        f"Of {len(names):,} viable mutants: "
-        f"{', '.join(f'{n:,} {what}' for what, n in counts.most_common())}."
-    )
-    print(
-        f"{len(alive) / max(len(names), 1):.1%} survived (95% interval {low:.1%} to {high:.1%})",
-        flush=True,
-    )
+def _report(total: int, sample: list[Mutant], results: Results) -> None:
+    survivors = [mutant for mutant in sample if results.status(mutant) in UNDETECTED]
+    survivors.sort(key=lambda mutant: (mutant.function.path, mutant.function.def_line))
+    for mutant in survivors:
+        function = mutant.function
+        place = f"{function.path}:{function.def_line}"
+        print(f"\n# {place} {function.qualified_name}: {results.status(mutant)}")
+        print(mutant.diff())
+
+    counts = Counter(map(results.status, sample))
+    statuses = ", ".join(f"{count:,} {status}" for status, count in counts.most_common())
+    low, high = _interval(len(survivors), len(sample))
+    print(f"\nOf {total:,} mutants, {len(sample):,} viable ones were tested: {statuses}.")
+    print(f"{len(survivors) / len(sample):.1%} went undetected", end=" ")
+    print(f"(95% interval {low:.1%} to {high:.1%}).")
 
 
 def _interval(hits: int, tries: int) -> tuple[float, float]:
     """Wilson's 95 % confidence interval of a proportion."""
-    if not tries:
-        return 0.0, 1.0
     z = 1.96
     share = hits / tries
     middle = share + z * z / (2 * tries)
@@ -177,4 +123,4 @@ def _interval(hits: int, tries: int) -> tuple[float, float]:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

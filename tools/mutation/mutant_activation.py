@@ -1,77 +1,81 @@
-"""Replaces a function by its mutant.
+"""Replaces the code of imported functions, in this process only.
 
-mutmut looks up the mutant in every call, which makes simulation tests five times slower. Here each
-mutant has its own process, so the function's code is replaced once, when that process starts.
+No file changes, so the tests run in the repository as they always do. Processes that a test starts
+afresh, such as kernels, run the original code.
 """
 
-import sys
-from collections.abc import Callable
-from types import CodeType, FrameType, FunctionType
-from typing import Any
+import __future__
 
-from mutmut.mutation import trampoline
-from mutmut.utils.format_utils import mangled_name_from_mutant_name
+import ast
+import functools
+import gc
+from collections.abc import Iterable
+from importlib import import_module
+from pathlib import Path
+from types import FunctionType
 
-_MUTANTS: dict[str, tuple[FunctionType, dict[str, Any]]] = {}
-"""By the function's name in mutmut's notation (raftcore.consensus.log.xǁLogǁhas): the function and
-its mutants.
-"""
-_NAMES: dict[CodeType, str] = {}
+from tools.mutation.functions import Function
+from tools.mutation.mutant_generation import Mutant
 
-
-def prepare() -> None:
-    """Register functions and their mutants on import."""
-    trampoline.wrap_in_trampoline = _register
+called_labels: set[str] = set()
+"""The labels of the functions that were called since `record_calls`."""
 
 
-def functions() -> list[str]:
-    """The names of all functions with mutants that were imported."""
-    return sorted(_MUTANTS)
+class ImportedFunctions:
+    """The objects that Python made of some functions, whatever decorators have wrapped them."""
 
+    def __init__(self, functions: Iterable[Function]) -> None:
+        by_place = {}
+        for function in functions:
+            module_name = ".".join(function.path.with_suffix("").parts).removesuffix(".__init__")
+            module = import_module(module_name)
+            by_place[Path(module.__file__), function.first_line, function.name] = function
 
-def called_functions(run: Callable[[], object]) -> set[str]:
-    """The functions with mutants that `run` calls."""
-    called: set[str] = set()
+        gc.unfreeze()  # tests/conftest.py hides all objects from the collector
+        objects = gc.get_objects()
+        gc.freeze()
+        self._caches = [cache for cache in objects if type(cache) is functools._lru_cache_wrapper]
+        self._objects: dict[Function, FunctionType] = {}
+        for candidate in objects:
+            if type(candidate) is FunctionType:
+                code = candidate.__code__
+                place = Path(code.co_filename), code.co_firstlineno, code.co_name
+                if place in by_place:
+                    self._objects[by_place[place]] = candidate
 
-    def note(frame: FrameType, event: str, _: object) -> None:
-        if event == "call" and (name := _NAMES.get(frame.f_code)):
-            called.add(name)
+    def activate(self, mutant: Mutant) -> None:
+        """Replace a function by its mutant."""
+        function = mutant.function
+        self._replace(function, ast.parse(function.class_line + mutant.source))
+        self._clear_caches()
 
-    sys.setprofile(note)
-    try:
-        run()
-    finally:
-        sys.setprofile(None)
-    return called
+    def record_calls(self) -> None:
+        """Make each function add its label to `called_labels` when any thread calls it."""
+        for function, original in self._objects.items():
+            original.__globals__["_note_call"] = called_labels.add
+            module = ast.parse(function.class_line + function.source)
+            definition = module.body[0].body[0] if function.owner else module.body[0]
+            definition.body[:0] = ast.parse(f"_note_call({function.label!r})").body
+            self._replace(function, module)
+        self._clear_caches()
 
+    def _replace(self, function: Function, module: ast.Module) -> None:
+        original = self._objects[function]
+        ast.increment_lineno(module, function.def_line - 1 - function.class_line.count("\n"))
+        flags = original.__code__.co_flags & __future__.annotations.compiler_flag
+        code = compile(module, original.__code__.co_filename, "exec", flags)
+        names = dict(original.__globals__)
+        exec(code, names)  # noqa: S102 - this is our own code
+        if function.owner:
+            names = vars(names[function.owner])
+        # Python wraps some special methods in `classmethod` or `staticmethod`.
+        replacement = getattr(names[function.name], "__func__", names[function.name])
+        original.__code__ = replacement.__code__
+        original.__defaults__ = replacement.__defaults__
+        original.__kwdefaults__ = replacement.__kwdefaults__
 
-def _register(
-    mutants: dict[str, Any], is_classmethod: bool = False
-) -> Callable[[FunctionType], FunctionType]:
-    def register(function: FunctionType) -> FunctionType:
-        mangled = function.__name__
-        owner = function.__qualname__.rpartition(".")[0]
-        name = f"{function.__module__}.{f'xǁ{owner}ǁ{mangled}' if owner else f'x_{mangled}'}"
-        _MUTANTS[name] = function, mutants
-        _NAMES[function.__code__] = name
-        return function
-
-    return register
-
-
-def clear_caches() -> None:
-    """Forget cached results, so that functions are called again."""
-    for module in [module for path, module in sys.modules.items() if path.startswith("raftcore.")]:
-        for cached in [thing for thing in vars(module).values() if hasattr(thing, "cache_clear")]:
-            cached.cache_clear()
-
-
-def activate(name: str) -> None:
-    """Replace a function by its mutant, in this process."""
-    clear_caches()
-    function, mutants = _MUTANTS[mangled_name_from_mutant_name(name)]
-    mutant = mutants[name.rpartition(".")[2]]
-    mutant = getattr(mutant, "__func__", mutant)
-    function.__code__ = mutant.__code__
-    function.__defaults__ = mutant.__defaults__
-    function.__kwdefaults__ = mutant.__kwdefaults__
+    def _clear_caches(self) -> None:
+        """Forget what the product computed while the tests were collected."""
+        for cache in self._caches:
+            if getattr(cache, "__module__", "").startswith(("raftcore", "widgets")):
+                cache.cache_clear()

@@ -1,169 +1,124 @@
 """Runs the tests against each mutant, in a pytest session that collects them once.
 
 Each mutant has a forked process. It runs tests that call the changed function, and ends at the
-first failure. Some functions are called by nearly all tests. Then only the most specific ones run,
-which are those that call the fewest functions. Tests that detected other mutants of the same
-function come first, then the fastest.
+first failure. Some functions are called by nearly all tests. Then only the most specific ones run:
+one case of each test before any second case, and those nearest to the function's folder first.
 """
 
-import gc
-import json
-import os
-import signal
-from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections import Counter, defaultdict
+from collections.abc import Callable
+from dataclasses import dataclass
+from enum import StrEnum
 from functools import partial
-from hashlib import sha256
+from itertools import zip_longest
 from pathlib import Path
-from time import process_time
 
 import pytest
-from mutmut.configuration import config
-from mutmut.utils.file_utils import change_cwd
-from mutmut.utils.format_utils import mangled_name_from_mutant_name
 
-from tools.mutation import mutant_activation
+from tools.mutation.call_records import CallRecord, passes, record_calls
+from tools.mutation.forked_jobs import end_after, run_forked
+from tools.mutation.functions import Function
+from tools.mutation.mutant_activation import ImportedFunctions
+from tools.mutation.mutant_generation import Mutant
 
-SURVIVED, KILLED, NO_TESTS, TIMED_OUT = 0, 1, 33, 36  # mutmut's exit codes
-LEAST_CPU_LIMIT_S = 1.5  # a mutant may loop for ever
-LIMIT_S = 120
-RECORDED_CALLS = Path("recorded_calls.json")
-
-
-def run(mutants: Iterable[str], most_cpu_s: float, report: Callable[[str, int], None]) -> None:
-    """Test each mutant with tests that take at most this time together, and report its name and
-    exit code.
-    """
-    options = [
-        "--rootdir=.",
-        "--tb=native",
-        "--assert=plain",
-        "-q",
-        "-s",
-        *config().pytest_add_cli_args,
-    ]
-    with change_cwd("mutants"):
-        result = pytest.main(
-            [*options, *config().pytest_add_cli_args_test_selection],
-            plugins=[_MutantTests(mutants, most_cpu_s, report)],
-        )
-    if result != pytest.ExitCode.OK:
-        raise SystemExit("the tests must pass before mutants are tested")
+PYTEST_OPTIONS = (
+    "-m=not (slow or real_time or pysyncobj or go or browser)",
+    "--override-ini=faulthandler_timeout=0",  # `end_after` needs that timer
+    "--capture=sys",  # the processes would share the files of the default method
+    "--tb=native",
+    "--no-header",
+    "-qq",
+)
 
 
-class _MutantTests:
+class Status(StrEnum):
+    """What the tests made of a viable mutant."""
+
+    KILLED = "killed"
+    TIMED_OUT = "timed out"
+    SURVIVED = "survived"
+    NOT_CALLED = "not called by a test"
+
+
+@dataclass(eq=False)
+class MutantTests:
     """A pytest plugin that replaces pytest's loop over the tests."""
 
-    def __init__(
-        self, mutants: Iterable[str], most_cpu_s: float, report: Callable[[str, int], None]
-    ) -> None:
-        self.mutants = mutants
-        self.most_cpu_s = most_cpu_s
-        self.report = report
-        self.tests: dict[str, list[pytest.Item]] = {}
-        """By function; those to run first are at the end."""
-        self.cpu_s: dict[pytest.Item, float] = {}
+    functions: list[Function]
+    mutants: list[Mutant]
+    budget_s: float
+    """How long the tests of one mutant may take together."""
+    folder: Path
+    report: Callable[[Mutant, Status], None]
+
+    def run(self, test_paths: list[str]) -> None:
+        """Test each mutant with some of these tests, and report its status."""
+        options = [*PYTEST_OPTIONS, *test_paths]
+        if pytest.main(options, plugins=[self]) != pytest.ExitCode.OK:
+            raise SystemExit("The mutants could not be tested.")
 
     def pytest_runtestloop(self, session: pytest.Session) -> bool:
-        callers: dict[str, list[pytest.Item]] = defaultdict(list)
-        for item, (self.cpu_s[item], functions) in sorted(
-            _calls(session.items).items(), key=lambda found: len(found[1][1])
-        ):
-            for function in functions:
-                callers[function].append(item)
-        self.tests = {function: self._most_specific(tests) for function, tests in callers.items()}
-        for item in self._slowest_with_caches(session.items):
-            _run_test(item)
-        gc.collect()
-        gc.freeze()  # so that the processes share this memory
-        for mutant in () if session.testsfailed else self.mutants:
-            self.report(mutant, self._test(mutant))
+        if session.testsfailed:
+            raise session.Interrupted("some tests could not be collected")
+        imported = ImportedFunctions(self.functions)
+        labels = {function.label for function in self.functions}
+        records = record_calls(session.items, imported, labels, self.folder / "calls")
+
+        callers = defaultdict(list)
+        slowest_s: dict[Path, float] = defaultdict(float)
+        for test, record in records.items():
+            slowest_s[test.path] = max(slowest_s[test.path], record.seconds)
+            if not record.passed:
+                print(f"Left out, because it fails without a mutant: {test.nodeid}")
+                continue
+            for label in record.labels:
+                callers[label].append(test)
+        tests = {
+            function: self._most_specific(function, callers[function.label], records)
+            for function in {mutant.function for mutant in self.mutants}
+        }
+
+        print(f"Testing {len(self.mutants)} mutants …", flush=True)
+        test_mutant = partial(self._test, imported, tests, slowest_s)
+        for mutant, status in run_forked(test_mutant, self.mutants):
+            self.report(mutant, status or Status.TIMED_OUT)
         return True
 
-    def _slowest_with_caches(self, tests: list[pytest.Item]) -> Iterable[pytest.Item]:
-        """The slowest test of each file with cached functions.
-
-        It fills the caches, which all processes then share.
-        """
-        slowest = {test.path: test for test in sorted(tests, key=self.cpu_s.__getitem__)}
-        return [
-            test
-            for test in slowest.values()
-            if any(
-                hasattr(it, "cache_clear")
-                for it in vars(test.getparent(pytest.Module).obj).values()
-            )
-        ]
-
-    def _most_specific(self, tests: list[pytest.Item]) -> list[pytest.Item]:
-        """The first tests that take at most `most_cpu_s` together, without slow ones."""
-        chosen = []
-        left_s = self.most_cpu_s
+    def _most_specific(
+        self, function: Function, tests: list[pytest.Item], records: dict[pytest.Item, CallRecord]
+    ) -> list[pytest.Item]:
+        """The most specific tests that fit in the budget. Those of a file stay together."""
+        words = set(function.path.with_suffix("").parts)
+        cases: Counter[str] = Counter()
+        ranks = {}
         for test in tests:
-            if self.cpu_s[test] <= left_s:
-                chosen.append(test)
-                left_s -= self.cpu_s[test]
-        return sorted(chosen or tests[:1], key=self.cpu_s.__getitem__, reverse=True)
+            test_function = test.nodeid.partition("[")[0]
+            cases[test_function] += 1
+            test_words = {*test.path.parent.parts, test.path.stem.removeprefix("test_")}
+            ranks[test] = -len(words & test_words), cases[test_function], records[test].seconds
 
-    def _test(self, mutant: str) -> int:
-        tests = self.tests.get(mangled_name_from_mutant_name(mutant))
+        by_file = defaultdict(list)
+        left_s = self.budget_s
+        for test in sorted(tests, key=ranks.__getitem__):
+            if records[test].seconds <= left_s or not by_file:
+                by_file[test.path].append(test)
+                left_s -= records[test].seconds
+        return [test for file_tests in by_file.values() for test in file_tests]
+
+    def _test(
+        self,
+        imported: ImportedFunctions,
+        tests_by_function: dict[Function, list[pytest.Item]],
+        slowest_s: dict[Path, float],
+        mutant: Mutant,
+    ) -> Status:
+        tests = tests_by_function[mutant.function]
         if not tests:
-            return NO_TESTS
-        reader, writer = os.pipe()
-        if not (process := os.fork()):
-            self._test_in_this_process(mutant, tests[::-1], writer)
-        os.close(writer)
-        with os.fdopen(reader, "rb") as pipe:
-            started = len(pipe.read())
-        code = os.waitstatus_to_exitcode(os.waitpid(process, 0)[1])
-        if code != SURVIVED:
-            tests.append(tests.pop(-started))
-        return TIMED_OUT if code < 0 else code
-
-    def _test_in_this_process(self, mutant: str, tests: list[pytest.Item], started: int) -> None:
-        try:
-            silence = os.open(os.devnull, os.O_WRONLY)
-            os.dup2(silence, 1)
-            os.dup2(silence, 2)
-            signal.alarm(LIMIT_S)
-            mutant_activation.activate(mutant)
-            for test in tests:
-                os.write(started, b".")
-                signal.setitimer(
-                    signal.ITIMER_VIRTUAL, max(LEAST_CPU_LIMIT_S, 5 * self.cpu_s[test])
-                )
-                _run_test(test)
-                if test.session.testsfailed:
-                    os._exit(KILLED)
-            os._exit(SURVIVED)
-        finally:
-            os._exit(KILLED)  # an exception that pytest does not handle
-
-
-def _run_test(item: pytest.Item) -> None:
-    item.ihook.pytest_runtest_protocol(item=item, nextitem=None)
-
-
-def _calls(tests: list[pytest.Item]) -> dict[pytest.Item, tuple[float, list[str]]]:
-    """By test: its processor time in seconds, and the functions that it calls.
-
-    Tests run for that only if their file changed.
-    """
-    recorded = json.loads(RECORDED_CALLS.read_text()) if RECORDED_CALLS.exists() else {}
-    functions = "".join(mutant_activation.functions())
-    versions = {
-        path: sha256((functions + path.read_text()).encode()).hexdigest()
-        for path in {test.path for test in tests}
-    }
-    found = {}
-    for test in tests:
-        key = f"{test.nodeid} {versions[test.path]}"
-        if key not in recorded:
-            mutant_activation.clear_caches()
-            before = process_time()
-            called = mutant_activation.called_functions(partial(_run_test, test))
-            recorded[key] = process_time() - before, sorted(called)
-        found[test] = recorded[key]
-    if not tests[0].session.testsfailed:
-        RECORDED_CALLS.write_text(json.dumps(recorded))
-    return found
+            return Status.NOT_CALLED
+        imported.activate(mutant)
+        for test, next_test in zip_longest(tests, tests[1:]):
+            # Any test of a file may now have to set up what the slowest one did before.
+            end_after(10 + 5 * slowest_s[test.path])
+            if not passes(test, next_test):
+                return Status.KILLED
+        return Status.SURVIVED

@@ -1,0 +1,79 @@
+"""Runs each job in a forked process of its own, one for each core at a time."""
+
+import contextlib
+import faulthandler
+import multiprocessing
+import os
+import resource
+import signal
+from collections.abc import Callable, Iterable, Iterator
+from itertools import islice
+from multiprocessing.connection import Connection, wait
+from typing import TypeVar
+
+from raftcore.workers import count_cores
+
+MAX_MEMORY_BYTES = 6 << 30
+
+Job = TypeVar("Job")
+Result = TypeVar("Result")
+
+
+def run_forked(
+    work: Callable[[Job], Result], jobs: Iterable[Job]
+) -> Iterator[tuple[Job, Result | None]]:
+    """Yield each job with its result, or with None if its process ended without one."""
+    context = multiprocessing.get_context("fork")
+    cores = count_cores(None)
+    waiting = iter(jobs)
+    running = {}
+    try:
+        while True:
+            for job in islice(waiting, cores - len(running)):
+                reader, writer = context.Pipe(duplex=False)
+                process = context.Process(target=_work_silently, args=(work, job, writer))
+                process.start()
+                writer.close()
+                running[reader] = job, process
+            if not running:
+                return
+            for reader in wait(running):
+                job, process = running.pop(reader)
+                result = _receive(reader)
+                _end(process)
+                yield job, result
+    finally:
+        for _, process in running.values():
+            _end(process)
+
+
+def end_after(seconds: float) -> None:
+    """End this job unless it returns, or calls this again, in time. It may even be deadlocked."""
+    faulthandler.dump_traceback_later(seconds, file=2, exit=True)
+
+
+def _work_silently(work: Callable[[Job], Result], job: Job, writer: Connection) -> None:
+    os.setpgrp()
+    # A process that a test forks must not keep the pipe open after this one has ended.
+    os.register_at_fork(after_in_child=writer.close)
+    resource.setrlimit(resource.RLIMIT_DATA, (MAX_MEMORY_BYTES, MAX_MEMORY_BYTES))
+    silence = os.open(os.devnull, os.O_WRONLY)
+    os.dup2(silence, 1)
+    os.dup2(silence, 2)
+    writer.send(work(job))
+
+
+def _receive(reader: Connection) -> Result | None:
+    with reader:
+        try:
+            return reader.recv()
+        except EOFError:
+            return None
+
+
+def _end(process: multiprocessing.Process) -> None:
+    """End a job's process, and all that its tests have started."""
+    with contextlib.suppress(ProcessLookupError, PermissionError):  # they have all ended
+        os.killpg(process.pid, signal.SIGKILL)
+    process.kill()
+    process.join()

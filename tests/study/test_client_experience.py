@@ -4,11 +4,13 @@ from collections.abc import Callable
 
 import pytest
 
-from raftcore import Cluster, ConfigError
+from raftcore import Cluster, ConfigError, Store
 from raftcore.study import availability, client_latency
+from raftcore.vocabulary.commands import VERBS
 
 CLIENTS = [f"C{number}" for number in range(1, 61)]
 ETCD_TIMERS = {"election_timeout_ms": (1_000, 2_000), "heartbeat_ms": 100}
+BUILT_IN_WRITES = [kind.verb.example for name, kind in VERBS.items() if name != "GET"]
 
 
 def crash_leader(cluster: Cluster) -> None:
@@ -83,6 +85,19 @@ def test_idle_time_is_not_a_wait():
         cluster.submit("SET x 1", through=leader)
         cluster.run_for(1_000)
     assert availability(cluster)["longest_wait_ms"] == pytest.approx(40)
+
+
+@pytest.mark.parametrize("write", [*BUILT_IN_WRITES, "RESET"])
+def test_every_kind_of_write_counts_as_waiting(write: str):
+    def reset(store: Store) -> None:
+        store["x"] = 0
+
+    cluster = Cluster(size=3, commands=[reset])
+    cluster.run_until_converged()
+    cluster.crash(*cluster.followers)
+    cluster.submit(write)
+    cluster.run_for(1_500)
+    assert availability(cluster)["longest_wait_ms"] == pytest.approx(1_500)
 
 
 def test_a_client_that_gives_up_and_tries_again_keeps_waiting():

@@ -73,7 +73,7 @@ def expected_effect(command: KeyCommand, before: KeyState) -> Effect:
             assert_never(command)
 
 
-def observed_value(answer: Completed) -> KeyState | UnsetType:
+def known_value_after(answer: Completed) -> KeyState | UnsetType:
     """The value of the key after a command, if the client learns it from the answer; else UNSET."""
     match answer.command:
         case Get():

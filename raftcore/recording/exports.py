@@ -17,7 +17,7 @@ from raftcore.checks.linearizability.client_history import (
     ClientHistory,
     Operation,
 )
-from raftcore.checks.reference_kv import observed_value
+from raftcore.checks.reference_kv import known_value_after
 from raftcore.recording.event_rows import EventRows
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, ServerId
@@ -79,7 +79,7 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
 
 def _key_fields(event: Any, to_edn: Callable[[str | None], str]) -> str:
     command = event.command
-    observed_text = observed_value(event) if _is_answer(event) else UNSET
+    observed_text = known_value_after(event) if _is_answer(event) else UNSET
     fields = f":f :{_function_name(command)}, :key {edn_text(command.key)}"
     if isinstance(command, Get):
         return f"{fields}, :value {to_edn(None if observed_text is UNSET else observed_text)}"

@@ -22,7 +22,7 @@ from raftcore.checks.linearizability.executions import (
     Executions,
     ExecutionsSavepoint,
 )
-from raftcore.checks.reference_kv import observed_value
+from raftcore.checks.reference_kv import known_value_after
 from raftcore.statemachine.command_text import parse_command
 from raftcore.statemachine.display_text import value_text, whole_command_text
 from raftcore.trace.run import Run, require_run
@@ -290,6 +290,6 @@ class ClientHistory:
             operation,
             ended=position,
             ok=answer.ok,
-            value=answer.value if isinstance(answer.command, Call) else observed_value(answer),
+            value=answer.value if isinstance(answer.command, Call) else known_value_after(answer),
             stale=operation.stale or is_exempt,
         )

@@ -2,8 +2,9 @@
 
 import pytest
 
-from raftcore import Cluster
+from raftcore import Client, Cluster, ProgramClient
 from raftcore.checks import check, history
+from raftcore.live import LiveClient
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.vocabulary.commands import VERBS
 
@@ -17,6 +18,11 @@ def test_the_description_agrees_with_the_class(name: str) -> None:
         command = parse_command(text)
         assert type(command) is kind
         assert format_command(command) == text
+
+
+@pytest.mark.parametrize("client_class", [Client, ProgramClient, LiveClient])
+def test_every_client_has_a_method_for_the_verb(name: str, client_class: type) -> None:
+    assert hasattr(client_class, name.lower())
 
 
 def test_the_store_agrees_with_the_reference_model(name: str) -> None:

@@ -3,6 +3,7 @@
 To add a verb, write its class here and add it to `KeyCommand`. Its first field is `key`, and the
 others are text too. Then run mypy, which names each `match` that needs a case for it, and
 `make tidy`. Parsing, validation, help texts, tables, exports and random runs follow from the class.
+docs/develop/how_to_add.md lists the remaining steps, and what a new verb breaks.
 """
 
 from collections.abc import Mapping

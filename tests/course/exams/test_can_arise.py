@@ -1,94 +1,16 @@
-"""`can_arise` agrees with published answers, an independent model and real runs."""
+"""`can_arise` agrees with real runs, explains its answers, and refuses mistyped problems."""
 
-import json
-from itertools import combinations_with_replacement
 from random import Random
 
 import pytest
+from helpers.exam_runs import check_run, logs_of, named
 from helpers.mentions import Mentions
-from helpers.paths import SHARED
-from helpers.samples import sample
 from helpers.seeds import seeds
 
 from raftcore import FIGURE_2, Cluster, ConfigError, ControlError
 from raftcore.actions import Crash, Partition
-from raftcore.course import Possibility, can_arise
+from raftcore.course import can_arise
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
-
-FOLDER = SHARED / "exams"
-needs_data = pytest.mark.skipif(
-    not FOLDER.is_dir(), reason="the exam problems were not found; set RAFT_LAB_DATA"
-)
-
-
-def named(logs: list) -> dict:
-    return {f"S{number}": log for number, log in enumerate(logs, 1)}
-
-
-def logs_of(cluster: Cluster) -> dict[str, list[int]]:
-    return {name: [entry.term for entry in server.log] for name, server in cluster.servers.items()}
-
-
-def check_run(answer: Possibility, logs: dict, term: int | None = None, leader: str | None = None):
-    """The run starts from nothing, ends as the problem says, and then stays so."""
-    cluster = answer.cluster
-    assert (dict(cluster.scenario.logs), cluster.scenario.term) == ({}, 0)
-    replay = Cluster.from_scenario(cluster.scenario)
-    replay.run_to(cluster.now_ms + 1_000)
-    for name, log in logs.items():
-        terms = list(map(int, log.split())) if isinstance(log, str) else log
-        assert terms in (None, logs_of(replay)[name])
-    assert term in (None, max(server.current_term for server in replay.servers.values()))
-    assert leader is None or replay.leader == leader
-    assert not replay.violations
-    assert not cluster.view.cut_ms
-    assert not cluster.view.pending
-
-
-@needs_data
-def test_published_problems_get_their_answers(subtests: pytest.Subtests):
-    for line in (FOLDER / "problems.jsonl").read_text(encoding="utf-8").splitlines():
-        problem = json.loads(line)
-        logs = named(problem["logs"])
-        given = problem.get("given", {})
-        with subtests.test(problem["id"]):
-            if problem["id"] == "ongaro-1-d":  # A log with a hole can't be typed.
-                with pytest.raises(ConfigError):
-                    can_arise(logs)
-                continue
-            answer = can_arise(logs, **given)
-            # The other kinds of problems show logs that are possible.
-            is_possible = problem["answer"] if problem["kind"] == "can these logs arise" else True
-            assert answer.possible is is_possible
-            if is_possible:
-                check_run(answer, logs, **given)
-            else:
-                assert "§" in answer.text
-
-
-def reachable_sets(name: str) -> set[tuple[tuple[int, ...], ...]]:
-    lines = (FOLDER / f"reachable_{name}.txt").read_text(encoding="utf-8").splitlines()
-    return {tuple(sorted(tuple(map(int, log)) for log in line.split(","))) for line in lines}
-
-
-@needs_data
-@pytest.mark.parametrize("name", ["3_servers_4_terms", "5_servers_3_terms"])
-def test_all_that_the_model_reaches_gets_a_yes(name: str):
-    for number, logs in enumerate(sorted(reachable_sets(name))):
-        shuffled_logs = named(Random(number).sample(logs, len(logs)))
-        assert can_arise(shuffled_logs).possible, logs
-    for logs in sample(sorted(reachable_sets(name)), every=25):
-        check_run(can_arise(named(logs)), named(list(map(list, logs))))
-
-
-@needs_data
-def test_short_logs_that_the_model_does_not_reach_by_term_4_get_no_yes():
-    reachable = reachable_sets("3_servers_4_terms")
-    all_logs = [
-        log for length in range(3) for log in combinations_with_replacement(range(1, 5), length)
-    ]
-    for logs in combinations_with_replacement(sorted(all_logs), 3):
-        assert can_arise(named(logs), term=4).possible is (logs in reachable), logs
 
 
 @pytest.mark.parametrize("seed", seeds(6, weekly=100))

@@ -79,6 +79,22 @@ def test_the_size(size):
     assert size == 3
 """
 
+# The second test is faster, so it runs first for a mutant.
+TESTS_THAT_NEED_THEIR_ORDER = """
+import time
+from raftcore.term import Term
+
+terms = []
+
+def test_first():
+    time.sleep(0.2)
+    terms.append(Term().following)
+
+def test_second():
+    Term().following
+    assert terms
+"""
+
 PROJECT = {
     ".gitignore": "build\n",
     "pyproject.toml": SETTINGS,
@@ -148,6 +164,15 @@ def test_only_the_functions_that_changed_since_a_commit_are_mutated(project):
     for count in ("2 mutants", "1 killed", "1 not called"):
         assert count in output
     assert changed_lines(output) == ["return False"]
+
+
+def test_a_test_that_fails_anyway_kills_no_mutant(project):
+    write(project, {"tests/test_term.py": TESTS_THAT_NEED_THEIR_ORDER})
+
+    output = run_tool(project, "raftcore")
+
+    assert "3 not judged" in output
+    assert "test_second" in output
 
 
 def test_an_unknown_commit_is_refused(project):

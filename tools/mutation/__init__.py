@@ -1,1 +1,1 @@
-"""Mutation testing: make mutants."""
+"""Mutation testing: `make mutants`."""

@@ -19,7 +19,7 @@ from tools.mutation.type_check import viable_mutants
 
 PRODUCT = (Path("raftcore"), Path("widgets"))
 WORK = Path("build/mutation").absolute()
-UNDETECTED = (Status.SURVIVED, Status.NOT_CALLED)
+UNDETECTED = (Status.SURVIVED, Status.NOT_CALLED, Status.NOT_JUDGED)
 BUDGET_S = 5.0
 BUDGET_AGAIN_S = 20.0
 
@@ -55,7 +55,9 @@ def _parse_arguments() -> argparse.Namespace:
     parser.add_argument("--since", help="only the functions that have changed since this commit")
     parser.add_argument("--sample", type=int, default=0, help="number of viable mutants (0: all)")
     parser.add_argument(
-        "--again", action="store_true", help="test earlier survivors again, with more tests"
+        "--again",
+        action="store_true",
+        help="test earlier survivors again, with a larger budget of time",
     )
     args = parser.parse_args()
     if not args.packages and not args.since:

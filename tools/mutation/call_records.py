@@ -53,15 +53,18 @@ def choose_tests(functions: Iterable[Function], changed_files: Iterable[Path]) -
 
 
 def record_calls(
-    tests: list[pytest.Item], imported: ImportedFunctions, labels: set[str], folder: Path
+    tests: list[pytest.Item], imported: ImportedFunctions, versions: set[str], folder: Path
 ) -> dict[pytest.Item, CallRecord]:
-    """Run the tests once. The records of a file are kept in `folder` until the file changes."""
+    """Run the tests once. `versions` are those of the imported functions.
+
+    The records of a test file are kept in `folder` until that file or one of the functions changes.
+    """
     by_file: dict[Path, list[pytest.Item]] = {}
     for test in tests:
         by_file.setdefault(test.path, []).append(test)
     folder.mkdir(exist_ok=True)
-    saved = {path: folder / f"{_version(path, by_file[path])}.json" for path in by_file}
-    records = {path: _load(saved[path], labels) for path in by_file}
+    saved = {path: folder / f"{_file_version(path, by_file[path])}.json" for path in by_file}
+    records = {path: _load(saved[path], versions) for path in by_file}
 
     unrecorded = [by_file[path] for path in by_file if records[path] is None]
     print(f"Finding out what the tests in {len(unrecorded)} files call …", flush=True)
@@ -71,7 +74,7 @@ def record_calls(
             raise SystemExit(f"A test in {path} hangs or ends its process, even without a mutant.")
         records[path] = file_records
         if all(record.passed for record in file_records.values()):
-            _save(saved[path], labels, file_records)
+            _save(saved[path], versions, file_records)
     return {
         test: records[test.path][test.nodeid] for test in tests if test.nodeid in records[test.path]
     }
@@ -122,21 +125,21 @@ def _record_file(imported: ImportedFunctions, tests: list[pytest.Item]) -> dict[
     return records
 
 
-def _version(path: Path, tests: list[pytest.Item]) -> str:
+def _file_version(path: Path, tests: list[pytest.Item]) -> str:
     names = "".join(test.nodeid for test in tests)
     return sha256(path.read_bytes() + names.encode()).hexdigest()
 
 
-def _load(path: Path, labels: set[str]) -> dict[str, CallRecord] | None:
+def _load(path: Path, versions: set[str]) -> dict[str, CallRecord] | None:
     """The saved records, unless they were made without watching some of these functions."""
     if not path.exists():
         return None
     content = json.loads(path.read_text(encoding="utf-8"))
-    if not labels <= set(content["watched"]):
+    if not versions <= set(content["watched"]):
         return None
     return {name: CallRecord(**fields) for name, fields in content["records"].items()}
 
 
-def _save(path: Path, labels: set[str], records: dict[str, CallRecord]) -> None:
+def _save(path: Path, versions: set[str], records: dict[str, CallRecord]) -> None:
     fields = {name: asdict(record) for name, record in records.items()}
-    path.write_text(json.dumps({"watched": sorted(labels), "records": fields}), encoding="utf-8")
+    path.write_text(json.dumps({"watched": sorted(versions), "records": fields}), encoding="utf-8")

@@ -4,6 +4,7 @@ import ast
 import subprocess
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from hashlib import sha256
 from pathlib import Path
 
 Definition = ast.FunctionDef | ast.AsyncFunctionDef
@@ -32,6 +33,11 @@ class Function:
     @property
     def label(self) -> str:
         return f"{self.path}::{self.qualified_name}"
+
+    @property
+    def version(self) -> str:
+        """A hash that identifies this function until it changes."""
+        return sha256(f"{self.label} {self.source}".encode()).hexdigest()
 
     @property
     def last_line(self) -> int:
@@ -96,7 +102,7 @@ def _definitions(text: str) -> Iterator[tuple[str | None, Definition]]:
 def _code_of(definition: Definition) -> tuple[str, ...]:
     """What a function does, without its docstring, comments and layout."""
     body = definition.body[1:] if ast.get_docstring(definition) else definition.body
-    return definition.name, ast.dump(definition.args), *map(ast.dump, body)
+    return definition.name, *map(ast.dump, [*definition.decorator_list, definition.args, *body])
 
 
 def _text_at(commit: str, path: Path) -> str:

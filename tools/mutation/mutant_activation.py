@@ -47,7 +47,6 @@ class ImportedFunctions:
         """Replace a function by its mutant."""
         function = mutant.function
         self._replace(function, ast.parse(function.class_line + mutant.source))
-        self._clear_caches()
 
     def record_calls(self) -> None:
         """Make each function add its label to `called_labels` when any thread calls it."""
@@ -57,7 +56,7 @@ class ImportedFunctions:
             definition = module.body[0].body[0] if function.owner else module.body[0]
             definition.body[:0] = ast.parse(f"_note_call({function.label!r})").body
             self._replace(function, module)
-        self._clear_caches()
+        self.clear_caches()
 
     def _replace(self, function: Function, module: ast.Module) -> None:
         original = self._objects[function]
@@ -65,6 +64,8 @@ class ImportedFunctions:
         flags = original.__code__.co_flags & __future__.annotations.compiler_flag
         code = compile(module, original.__code__.co_filename, "exec", flags)
         names = dict(original.__globals__)
+        if function.owner:  # A method's defaults may use the names of its class.
+            names = dict(vars(names[function.owner])) | names
         exec(code, names)  # noqa: S102 - this is our own code
         if function.owner:
             names = vars(names[function.owner])
@@ -74,7 +75,7 @@ class ImportedFunctions:
         original.__defaults__ = replacement.__defaults__
         original.__kwdefaults__ = replacement.__kwdefaults__
 
-    def _clear_caches(self) -> None:
+    def clear_caches(self) -> None:
         """Forget what the product computed while the tests were collected."""
         for cache in self._caches:
             if getattr(cache, "__module__", "").startswith(("raftcore", "widgets")):

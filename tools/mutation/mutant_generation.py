@@ -1,7 +1,7 @@
 """Generates the mutants of a function with mutmut.
 
 mutmut sees each function alone and without its decorators, since it would skip a decorated one.
-Sentences are not mutated, since the tests do not check their wording.
+Strings that contain a space are not mutated, since the tests do not check the wording of sentences.
 """
 
 from dataclasses import dataclass

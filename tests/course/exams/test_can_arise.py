@@ -102,8 +102,36 @@ def test_the_run_takes_the_users_commands():
     assert cluster.client("C2").get("city") == "Oslo"
 
 
-def test_logs_without_spaces_get_a_note():
-    assert "one entry of term 112" in can_arise(named(["112", "112", "11"])).text
+@pytest.mark.parametrize(
+    "logs, given, has_later_leader",
+    [
+        (["1 1", "1 1", "1 2"], {}, True),
+        (["1 1", "1 1", "1 2"], {"term": 3}, False),
+        (["1 2", "1 2", "1"], {}, False),
+        (["", "", ""], {"leader": "S2"}, False),
+    ],
+)
+def test_a_yes_points_out_a_leader_that_the_problem_does_not_reveal(
+    logs: list, given: dict, has_later_leader: bool
+):
+    first_line, *_ = can_arise(named(logs), **given).text.splitlines()
+    assert first_line.startswith("Yes")
+    assert ("term" in first_line) == has_later_leader
+
+
+@pytest.mark.parametrize(
+    "logs, has_note",
+    [
+        (["112", "112", "11"], True),
+        (["11", "", None], True),
+        (["10", "10", "10"], False),
+        (["11 12", "11 12", "11"], False),
+    ],
+)
+def test_only_logs_that_may_lack_their_spaces_get_a_note(logs: list, has_note: bool):
+    text = can_arise(named(logs)).text
+    assert ("spaces" in text) == has_note
+    assert (f"one entry of term {logs[0]}" in text) == has_note
 
 
 def test_without_a_run_or_a_proof_the_answer_is_unknown():

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import PRODUCTION, Cluster, ControlError
 from raftcore.course.predictions import QUESTIONS, Prediction
@@ -51,6 +52,33 @@ def test_the_stated_times_decide_the_election(size: int, seed: int) -> None:
     if timers[second] - timers[first] > 25:
         assert ask("next_leader", cluster).right == first
         assert ask("outage", cluster).is_right(timers[first] + 32)
+
+
+def test_a_student_who_starts_the_timers_now_is_told_that_they_already_run() -> None:
+    cluster = leader_crashed(5, 1)
+    cluster.run_for(60)
+    answer = ask("next_election", cluster)
+    shortest_ms = min(int(ms) for ms in re.findall(r"runs for (\d+) ms", answer.facts))
+    assert "already running" in answer.remark(round(cluster.now_ms + shortest_ms))
+    assert "how long" in answer.remark(shortest_ms)
+
+
+def test_a_crashed_server_is_not_counted_as_a_vote() -> None:
+    cluster = Cluster(logs={"S1": "1 1", "S2": "1 1 1", "S3": "1 1 1", "S4": "1", "S5": "1"})
+    cluster.crash("S5")
+    answer = ask("possible_leaders", cluster)
+    assert answer.right == ("S2", "S3")
+    assert answer.why["S1"] == Mentions("2 of 5 … S2 and S3 … log … S5")
+    assert answer.why["S2"] == Mentions("4 of 5")
+
+
+@pytest.mark.parametrize("is_in_flight", [False, True])
+def test_a_crashed_leaders_messages_are_mentioned_only_if_in_flight(is_in_flight: bool) -> None:
+    cluster = Cluster()
+    cluster.crash(cluster.run_until_elected())
+    if not is_in_flight:
+        cluster.run_for(50)
+    assert ("still arrives" in ask("possible_leaders", cluster).facts) == is_in_flight
 
 
 def test_no_unmentioned_rival_takes_votes() -> None:
@@ -168,6 +196,15 @@ def test_a_timer_that_only_a_slow_request_would_miss_is_a_race():
     answer = ask("next_candidates", cluster)
     assert answer.right == ("S1",)
     assert "S1's request reaches S2" in answer.facts
+
+
+def test_candidates_of_different_terms_are_not_in_a_race():
+    logs = {"S1": "1", "S2": "1 1", "S3": "1 1 1", "S4": "1 1 1", "S5": "1 1 1"}
+    cluster = Cluster(logs=logs, delay_ms=10)
+    cluster.set_timers({"S1": 20, "S2": 60, "S3": 100, "S4": 200, "S5": 250})
+    answer = ask("next_leader", cluster)
+    assert answer.right == "S3"
+    assert "request reaches" not in answer.facts
 
 
 def test_a_granted_request_is_stated_although_a_refused_one_came_first():

@@ -197,3 +197,23 @@ def test_a_bad_call_is_explained_and_changes_nothing(method, arguments, named):
     with pytest.raises((ConfigError, ControlError), match=named):
         getattr(cluster, method)(**arguments)
     assert cluster.trace.to_bytes() == Cluster(3).trace.to_bytes()
+
+
+@pytest.mark.parametrize(
+    "settings, workload, warns",
+    [
+        ({"reads": "stale"}, {"read_share": 0.5}, True),
+        ({"reads": "stale", "size": 2}, {"read_share": 0.5}, True),
+        ({"reads": "stale", "size": 1}, {"read_share": 0.5}, False),
+        ({"reads": "stale"}, {"read_share": 0}, False),
+        ({"reads": "stale"}, {"read_share": 1}, False),
+        ({}, {"read_share": 0.5}, False),
+        ({}, {"requests": [Set("x", "1"), Get("x", ReadMode.STALE)]}, True),
+        ({"reads": "stale"}, {"requests": [Set("x", "1"), Get("x", ReadMode.LOG)]}, False),
+    ],
+)
+def test_a_warning_comes_if_writes_draw_stale_reads_away_from_the_followers(
+    settings, workload, warns, recwarn
+):
+    Cluster(**settings).start_workload(**workload)
+    assert any("stale reads" in str(warning.message) for warning in recwarn) == warns

@@ -15,6 +15,24 @@ def add_server(cluster: Cluster) -> None:
     cluster.add_server()
 
 
+def test_a_new_leader_appends_nothing_if_the_latest_change_is_committed() -> None:
+    cluster = Cluster(size=5, seed=1, no_op=False)
+    cluster.client().set("city", "Oslo")
+    cluster.run_until_converged()
+    remove_voter(cluster)
+    cluster.run_for(200)
+    successor = cluster.servers[cluster.followers[0]]
+    change_index = successor.last_index
+    assert successor.commit_index == change_index > 0
+
+    cluster.crash(cluster.leader)
+    cluster.time_out(successor)
+    cluster.run_for(200)
+
+    assert successor.role == "leader"
+    assert successor.last_index == change_index
+
+
 @pytest.mark.parametrize("start_change", [remove_voter, add_server])
 def test_a_new_leader_commits_an_inherited_change_of_one_server_without_a_write(
     start_change: Callable[[Cluster], None],

@@ -71,8 +71,19 @@ def test_the_clients_figures_can_differ_from_the_leaders(
 def test_the_deadline_is_an_argument():
     cluster = with_fault(delay_replies)
     assert availability(cluster, deadline_ms=300)["answered_in_time"] == 0
+    assert availability(cluster, deadline_ms=0.5)["answered_in_time"] == 0
     with pytest.raises(ConfigError, match="deadline_ms"):
         availability(cluster, deadline_ms=0)
+
+
+@pytest.mark.parametrize("latency_ms, timely_share", [(999.5, 1), (1_000.5, 0)])
+def test_the_default_deadline_is_one_second(latency_ms: float, timely_share: int):
+    cluster = Cluster(
+        size=1, delay_ms=latency_ms / 2, sync_ms=0, client_sessions=False, client_retry_ms=2_000
+    )
+    cluster.run_until_converged()
+    cluster.client().set("x", 1)
+    assert availability(cluster)["answered_in_time"] == timely_share
 
 
 def test_idle_time_is_not_a_wait():
@@ -125,6 +136,17 @@ def test_a_long_search_for_the_leader_of_a_large_cluster_comes_with_a_warning():
     cluster.client().set("x", 1)
     with pytest.warns(UserWarning, match="client_retry_ms"):
         availability(cluster)
+
+
+@pytest.mark.parametrize("size, silent_count", [(15, 0), (15, 2), (9, 4)])
+def test_a_short_search_or_a_small_cluster_gives_no_warning(size: int, silent_count: int, recwarn):
+    cluster = Cluster(size=size)
+    for name in cluster.server_ids[:silent_count]:
+        cluster.crash(name)
+    cluster.run_until_elected()
+    cluster.client().set("x", 1)
+    availability(cluster)
+    assert not recwarn
 
 
 def test_a_failed_transfer_is_an_outage_of_its_targets_fault():

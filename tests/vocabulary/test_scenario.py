@@ -54,6 +54,20 @@ def test_scenario_survives_a_file(tmp_path: Path) -> None:
     assert [file.name for file in tmp_path.iterdir()] == ["run.json"]
 
 
+def test_a_file_above_the_size_limit_is_refused(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    path = tmp_path / "run.json"
+    scenario = Scenario(size=3, seed=7)
+    scenario.save(path)
+    size = path.stat().st_size
+    monkeypatch.setattr("raftcore.vocabulary.scenario.LARGEST_FILE", size)
+    assert Scenario.load(path) == scenario
+    monkeypatch.setattr("raftcore.vocabulary.scenario.LARGEST_FILE", size - 1)
+    with pytest.raises(FileError, match=f"{size - 1:,} bytes"):
+        Scenario.load(path)
+
+
 def test_failed_save_keeps_the_old_file(tmp_path: Path) -> None:
     old = Scenario(size=3, seed=7)
     old.save(tmp_path / "run.json")

@@ -4,6 +4,7 @@ from itertools import count
 from typing import Any
 
 import pytest
+from helpers.mentions import Mentions
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
@@ -49,8 +50,11 @@ def test_a_wrong_answer_or_time_is_undecided(place: int, changed: dict[str, Any]
     cluster.client().run("GET ada")
     operations = list(history(cluster))
     assert check(operations)
+    assert "undecided" not in check(operations).sentence
     operations[place] = replace(operations[place], **changed)
-    assert check(operations).verdict is Verdict.UNKNOWN
+    result = check(operations)
+    assert result.verdict is Verdict.UNKNOWN
+    assert result.sentence == Mentions("undecided … custom commands")
 
 
 @pytest.mark.parametrize(

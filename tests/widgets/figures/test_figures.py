@@ -189,6 +189,23 @@ def test_the_label_of_a_repaired_fault_takes_only_the_room_it_needs_and_has_no_t
     assert bars.hoverinfo[label] == "skip"
 
 
+def test_the_band_of_a_fault_continues_behind_the_panels_of_the_timeline():
+    cluster = Cluster(size=3, seed=1)
+    cluster.partition({"S1"})
+    cluster.run_for(100)
+    figure = timeline(cluster)
+    bars = trace(figure, "bars")
+    bottom, _ = figure.layout.yaxis.range
+    assert bars.hovertext[0] == Mentions("S1 isolated")
+    assert bars.y[0] + bars.width[0] / 2 >= bottom
+
+
+def test_the_timeline_has_a_legend_for_its_markers():
+    figure = timeline(recorded())
+    assert figure.layout.showlegend
+    assert trace(figure, "answered").showlegend is not False
+
+
 def test_the_timeline_marks_crashes_and_names_faults():
     figure = timeline(recorded())
     points = trace(figure, "points")

@@ -147,6 +147,17 @@ def test_a_tall_plot_shows_more_keys_in_rows_of_the_same_height(what):
             assert area_px * (axis.domain[1] - axis.domain[0]) == pytest.approx(axis.range[0])
 
 
+@pytest.mark.parametrize("what", ["logs", "kv_store"])
+def test_a_part_lists_more_when_it_has_the_plot_to_itself(what):
+    def listed_count(plot: LivePlot) -> int:
+        lines = next(it.text for it in plot.figure.data if it.meta.endswith(f"{what} texts"))
+        return sum("user:" in line for line in lines)
+
+    cluster = twenty_keys()
+    with closing(LivePlot(cluster, what)) as alone, closing(LivePlot(cluster)) as shared:
+        assert listed_count(resized(alone, 500)) > listed_count(resized(shared, 500)) > 0
+
+
 def test_the_user_can_choose_keys_and_indexes():
     cluster = twenty_keys()
     keys = [f"user:{number}" for number in range(12)]

@@ -5,7 +5,7 @@ from functools import cache
 from html import unescape
 from itertools import combinations, takewhile
 from random import Random
-from re import sub
+from re import fullmatch, sub
 from xml.etree import ElementTree as ET
 
 import pytest
@@ -358,6 +358,16 @@ def test_both_painters_paint_every_shape(seed):
             assert len(boxes.x or ()) == len(picture.boxes)
             assert sum((trace.x or ()).count(None) for trace in outlines) == outlined
             assert len(discs.x or ()) == len(picture.discs)
+
+
+def test_static_pictures_have_only_valid_attribute_names_and_colours():
+    for view, space, _ in list(cases(0))[::7]:
+        for layout in (LogPictureLayout(view, space), StorePictureLayout(followed(view), space)):
+            for shape in ET.fromstring(shapes_svg(layout.picture)).iterfind("{*}g//*"):
+                for name, value in shape.attrib.items():
+                    assert fullmatch("[a-z-]+", name)
+                    if name in {"fill", "stroke"}:
+                        assert fullmatch(r"none|#[0-9a-f]{6,8}|rgba\([\d.,]+\)", value)
 
 
 def test_a_heading_says_stale_only_if_all_its_servers_are():

@@ -8,6 +8,7 @@ from helpers.mentions import Mentions
 from helpers.recorded_runs import every_run, run_of
 
 from raftcore import FIGURE_2, AppendEntries, Cluster
+from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import Crashed, Halted, RoleChanged
 from widgets.play.notable_events import NotableEvents
@@ -98,6 +99,25 @@ def test_a_clients_timeout_is_told_with_both_servers():
     retries = {at_ms: text for at_ms, text in texts.items() if "no answer" in text}
     assert list(retries) == [pytest.approx(retry_ms)]
     assert list(retries.values()) == [Mentions("C1 … no answer from S1 … S5")]
+
+
+def test_a_client_that_retries_the_same_server_is_said_to_try_again():
+    cluster = Cluster(size=1)
+    cluster.client("C1").set("x", 1)
+    cluster.crash("S1")
+    cluster.submit("SET x 2")
+    cluster.run_for(cluster.config.client_retry_ms + 1)
+    assert Mentions("C1 … no answer from S1 … again") in stops(cluster.trace).values()
+
+
+def test_a_sentence_without_a_citation_ends_with_the_other_actions_of_its_moment():
+    cluster = Cluster(size=3)
+    cluster.crash("S1")
+    for target in ("S1", "S3"):
+        cluster.set_link("S2", target, delay_ms=HOLDING_DELAY_MS)
+    text = narrate(cluster.trace, len(cluster.trace)).text
+    assert text == Mentions("messages … wait … S1 crashed")
+    assert text.endswith(".")
 
 
 def test_a_late_append_entries_is_said_to_delete_nothing():

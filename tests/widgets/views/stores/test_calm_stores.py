@@ -162,3 +162,15 @@ def test_a_single_write_moves_no_row_of_a_playing_plot_and_hides_no_server_in_si
         text = " ".join(text.words for text in picture.texts)
         assert "lag" in text or all(name in text for name in cluster.server_ids)
     assert len({tuple(top - tops[0] for top in tops) for tops in rules}) == 1
+
+
+def test_a_passing_lag_gets_no_column_in_which_a_bold_value_would_wrap():
+    cluster = Cluster(size=3, seed=3)
+    cluster.client().set("city", "Copenhagen")
+    cluster.run_for(200)
+    cluster.client().set("city", "Johannesburg")  # Only the leader has applied this so far.
+    stores = StoreKeys()
+    stores.follow(cluster.view)
+    for width in range(220, 320, 4):
+        layout = StorePictureLayout(stores, Space(width, 11, 12), previous_layout="no difference")
+        assert "Johannesburg" in [text.words + text.strong for text in layout.picture.texts], width

@@ -3,6 +3,7 @@
 from random import Random
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.screen_runs import long_run, two_leaders
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
@@ -11,8 +12,9 @@ from raftcore import Cluster, Config
 from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
 from widgets.view_data.shapes import Space
+from widgets.views.stores.constants import SAME
 from widgets.views.stores.store_picture import StorePictureLayout
-from widgets.views.stores.store_rows import key_row
+from widgets.views.stores.store_rows import key_row, remark
 from widgets.views.stores.stores import Standing, StoreKeys, most_advanced
 
 
@@ -110,9 +112,9 @@ def test_a_cut_off_store_stands_out_from_the_usual_lag():
     assert followed(replace(view, cut_ms=Map())).standings == keys.standings
 
 
-def with_wrong_value(view, name):
+def with_wrong_value(view, name, key="order-3"):
     wrong = replace(
-        view.servers[name], encoded_store=view.servers[name].encoded_store.set("order-3", "?")
+        view.servers[name], encoded_store=view.servers[name].encoded_store.set(key, "?")
     )
     return replace(view, servers={**view.servers, name: wrong})
 
@@ -235,3 +237,71 @@ def test_values_line_up_and_only_those_that_differ_are_shaded():
     assert [box.hover for box in picture.boxes if box.fill == "shade"] == ["old", "not set"]
     assert texts["not set"].y == texts["city"].y
     assert any("2 of 3" in words for words in texts)
+
+
+def stores_of(*stores: dict[str, str]) -> StoreKeys:
+    servers = [
+        server(f"S{number}", encoded_store=Map(store)) for number, store in enumerate(stores, 1)
+    ]
+    return followed(cluster_view(*servers))
+
+
+def text_of(keys: StoreKeys, space: Space) -> str:
+    return " ".join(text.words for text in StorePictureLayout(keys, space).picture.texts)
+
+
+@pytest.mark.parametrize(
+    "differing_keys, note",
+    [
+        ("ab", "3 keys."),
+        ("abc", "3 keys (1 differs)."),
+        ("abcd", "3 keys (2 differ)."),
+        ("abcde", "3 keys that differ."),
+    ],
+)
+def test_a_picture_says_how_many_of_the_keys_that_it_leaves_out_differ(differing_keys, note):
+    store = dict.fromkeys("abcde", "old")
+    keys = stores_of(store, store | dict.fromkeys(differing_keys, "new"))
+    assert text_of(keys, Space(500, 11, 2)) == Mentions(f"Not shown: {note}")
+
+
+def test_a_value_is_marked_as_the_same_only_if_it_spans_several_columns():
+    store = {"note": "long " * 10, "x": "1"}
+    space = Space(500, 11, 8)
+    assert SAME in text_of(stores_of(store, store | {"x": "2"}), space)
+    assert SAME not in text_of(stores_of(store, store), space)
+
+
+def test_a_wide_picture_of_a_set_height_fills_both_of_its_tables():
+    store = {f"key-{number}": "1" for number in range(40)}
+    narrow, wide = (
+        StorePictureLayout(stores_of(store, store), Space(width, 11, 8, height_px=200))
+        for width in (450, 900)
+    )
+    assert len(wide.keys) == 2 * len(narrow.keys)
+
+
+def test_a_difference_that_does_not_fit_keeps_out_keys_that_agree_but_not_other_differences():
+    cluster = Cluster(size=5)
+    client = cluster.client()
+    long_key = "b/" * 125
+    for key in ("a", long_key, "lock"):
+        client.set(key, 1)
+    cluster.run_for(200)
+    first, second, *_ = cluster.followers
+    cluster.isolate(second)
+    client.set("c", 1)
+    client.set("lock", 2)
+    client.set("lock", 1)  # The key that changed last has the same value everywhere again.
+    cluster.run_for(200)
+    view = with_wrong_value(cluster.view, first, "a")
+    view = with_wrong_value(view, second, long_key)
+    assert StorePictureLayout(followed(view), Space(400, 11, 4)).keys == ["a", "c"]
+
+
+def test_the_remark_names_the_servers_that_are_down():
+    cluster = Cluster(size=3)
+    cluster.crash("S1")
+    assert remark(followed(cluster.view)) == Mentions("S1 is down")
+    cluster.crash("S3")
+    assert remark(followed(cluster.view)) == Mentions("S1 and S3 are down")

@@ -3,6 +3,8 @@
 The kernel reads them in an event loop, and each subshell has its own. Any callback can block such
 a loop, and nothing announces that. So each loop is given a *probe*: a call that does nothing but
 show that the loop has got round to it.
+
+The main shell, which runs the cells, matters only if a page may be sending its messages there.
 """
 
 import asyncio
@@ -10,6 +12,7 @@ import time
 from contextlib import suppress
 
 from widgets.jupyter import cell_outputs
+from widgets.jupyter.browser_messages import is_in_subshell
 
 MAX_PROBE_WAIT_S = 0.5
 """A loop whose probe has waited for longer than this is blocked."""
@@ -17,13 +20,45 @@ MAX_PROBE_WAIT_S = 0.5
 _waiting_since: dict[asyncio.AbstractEventLoop, float | None] = {}
 """For each watched loop, when its probe was sent; None if no probe is waiting."""
 
+_subshell_loops: set[asyncio.AbstractEventLoop] = set()
+"""The watched loops that belong to subshells."""
 
-def is_busy() -> bool:
-    """Whether a cell is running, or a callback has been running for a while."""
-    cutoff = time.monotonic() - MAX_PROBE_WAIT_S
-    send_times = tuple(_waiting_since.values())
-    is_blocked = any(sent_at is not None and sent_at < cutoff for sent_at in send_times)
-    return is_blocked or cell_outputs.is_cell_running()
+_main_shell_pages: set[str | None] = set()
+"""The pages whose latest message arrived in the main shell, until they leave."""
+
+
+def is_busy(patience_s: float = MAX_PROBE_WAIT_S) -> bool:
+    """Whether some page's messages can't be read now, because of a cell or a long callback.
+
+    Args:
+        patience_s: How long a loop may be blocked before that counts.
+    """
+    needs_main_shell = bool(_main_shell_pages) or not _subshell_loops
+    if needs_main_shell and cell_outputs.is_cell_running():
+        return True
+    cutoff = time.monotonic() - patience_s
+    for loop, sent_at in _waiting_since.copy().items():
+        reads_messages = needs_main_shell or loop in _subshell_loops
+        is_blocked = sent_at is not None and sent_at < cutoff
+        if reads_messages and is_blocked:
+            return True
+    return False
+
+
+def watch_page(page: str | None) -> None:
+    """Record that this page's messages arrive in the shell that runs this code."""
+    watch_current_loop()
+    if is_in_subshell():
+        _main_shell_pages.discard(page)
+        with suppress(RuntimeError):  # a user's thread has no loop
+            _subshell_loops.add(asyncio.get_running_loop())
+    else:
+        _main_shell_pages.add(page)
+
+
+def forget_page(page: str | None) -> None:
+    """Record that this page has left."""
+    _main_shell_pages.discard(page)
 
 
 def watch_current_loop() -> None:
@@ -38,6 +73,7 @@ def probe_loops() -> None:
     for loop, sent_at in _waiting_since.copy().items():
         if not loop.is_running():
             _waiting_since.pop(loop, None)
+            _subshell_loops.discard(loop)
         elif sent_at is None:
             _waiting_since[loop] = time.monotonic()
             with suppress(RuntimeError):  # the loop has just been closed

@@ -17,12 +17,16 @@ from raftcore.cluster.fork_point import has_same_past
 from raftcore.cluster.shared_run import changed_run_warning
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
-from widgets.jupyter import cell_outputs
 from widgets.play.branch import Branch, GestureActions
 from widgets.play.commands import ClusterCommand, describe_command
 from widgets.play.frame import ForkProgress
 from widgets.play.frame_source import RunMoment
-from widgets.play.running_cell import require_no_cell_since
+from widgets.play.running_cell import (
+    SwitchRefusedError,
+    acting_for,
+    current_click,
+    require_no_cell_since_click,
+)
 
 FORK_SLICE_S = 0.05
 """Real time that a fork may take in one tick of the player."""
@@ -64,7 +68,7 @@ class ForkBuilder:
         cluster: The fork. It starts at a savepoint, and is complete once `advance` returns True.
         pending_action: The command to execute in the complete fork, if any.
         undone: For an Undo, the gesture that the fork leaves out.
-        execution_count: The kernel's count of cells when the fork was begun.
+        click: The click that began the fork; None if a user's code did.
     """
 
     def __init__(
@@ -74,11 +78,12 @@ class ForkBuilder:
         pending_action: ClusterCommand | None = None,
         undone: GestureActions | None = None,
     ) -> None:
+        require_no_cell_since_click()  # don't begin a replay that the playhead would refuse
         self.origin = origin
         self.at_ms = at_ms
         self.pending_action = pending_action
         self.undone = undone
-        self.execution_count = cell_outputs.execution_count()
+        self.click = current_click()
         omitted_positions = undone.positions if undone else ()
         self.cluster = origin.adapter.begin_fork(at_ms, omitted_positions)
 
@@ -145,6 +150,8 @@ class Forks:
     def __init__(self) -> None:
         self.pending: PendingAction | None = None
         self.builder: ForkBuilder | None = None
+        self._pending_before_fork: PendingAction | None = None
+        """The action that was pending when `builder` began. It returns if the fork is refused."""
 
     def begin(self, moment: RunMoment) -> None:
         """Begin a fork where the pending action was requested, otherwise at the moment shown.
@@ -157,12 +164,14 @@ class Forks:
             self.builder = ForkBuilder(pending.moment.branch, pending.moment.at_ms, pending.command)
         else:
             self.builder = ForkBuilder(moment.branch, moment.at_ms)
+        self._pending_before_fork = pending
         self.pending = None
 
     def begin_undo(self, moment: RunMoment) -> None:
         """Begin the fork that takes back the latest gesture. Raises ControlError."""
         self.require_none()
         self.builder = undo_fork(moment)
+        self._pending_before_fork = self.pending
         self.pending = None
 
     def forget_deleted(self, branches: list[Branch]) -> None:
@@ -170,6 +179,8 @@ class Forks:
         pending = self.pending
         if pending and pending.moment.branch not in branches:
             self.pending = None
+        if self.builder is None:
+            self._pending_before_fork = None  # it would keep a deleted run in memory
 
     def require_none(self) -> None:
         """Raise ControlError while a fork is being made."""
@@ -186,8 +197,19 @@ class Forks:
         if builder is None:
             return
         try:
+            with acting_for(builder.click):
+                self._advance(builder, lock, add)
+        except SwitchRefusedError:
+            with lock:
+                self.pending = self.pending or self._pending_before_fork
+            raise
+
+    def _advance(
+        self, builder: ForkBuilder, lock: RLock, add: Callable[[ForkBuilder], None]
+    ) -> None:
+        try:
             is_complete = builder.advance(FORK_SLICE_S)
-            require_no_cell_since(builder.execution_count)
+            require_no_cell_since_click()  # give up early if the playhead would refuse the fork
         except Exception:
             with lock:
                 self._finish(builder)

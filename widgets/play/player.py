@@ -249,17 +249,21 @@ class Player:
 
     # ---- stories and the introduction
 
-    def show_step(self, story: StoryProgress, *, play: bool) -> None:
-        """Go to the story's current step: by playing from the step before, or else at once."""
+    def show_step(self, story: StoryProgress, *, play: bool, fork: Run | None = None) -> None:
+        """Go to the story's current step: by playing from the step before, or else at once.
+
+        The step is shown in the story's own run, or in this `fork` of it.
+        """
         from_ms, speed = story.playback_to(story.index)
-        self.pause()
-        with self._lock:
-            self.dismiss()
-            self.cancel_fork()
+
+        def select() -> None:
+            story_branch = self.playhead.branches[0]
+            at_ms = from_ms if play else story.step.at_ms
+            self.playhead.switch_to(fork or story_branch.run, at_ms, made_from=story_branch)
             self.story = story
             self.speed = speed
-            playhead = self.playhead
-            playhead.switch_to(playhead.branches[0].run, from_ms if play else story.step.at_ms)
+
+        self.switch(select)
         if play and from_ms < story.step.at_ms:
             self.play()
 
@@ -298,6 +302,18 @@ class Player:
         self.pause()
         self._forks.pending = None
         move()
+
+    def switch(self, select: Callable[[], None]) -> None:
+        """Call `select`, which selects a run, and pause there. If it raises, nothing changes.
+
+        A fork that is being made is cancelled.
+        """
+        with self._lock:
+            select()
+            self._state = PlayState.PAUSED
+            self.cancel_fork()
+            self.dismiss()
+        self.pause()
 
     def compare(self, run: Run) -> None:
         """Show this run beside the selected one. Raises ConfigError."""

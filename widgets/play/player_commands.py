@@ -16,8 +16,7 @@ from widgets.play import commands, share
 from widgets.play.failure_moment import opening_ms
 from widgets.play.frame import ClipboardText
 from widgets.play.player import Player
-from widgets.play.playhead import Playhead
-from widgets.play.running_cell import require_no_running_cell
+from widgets.play.running_cell import Click, acting_for
 from widgets.play.speed import DEFAULT_SPEED
 from widgets.play.story_steps import StoryProgress
 from widgets.size_limit import require_drawable
@@ -28,18 +27,20 @@ def handle_command(
     player: Player, ui_command: commands.UiCommand, *, compared: bool = False
 ) -> None:
     """Execute a command for the selected run, or for the compared one."""
-    handle_request(player, lambda: _dispatch(player, ui_command, compared))
+    handle_request(player, ui_command, lambda: _dispatch(player, ui_command, compared))
 
 
-def handle_request(player: Player, act: Callable[[], None]) -> None:
+def handle_request(player: Player, ui_command: commands.UiCommand, act: Callable[[], None]) -> None:
     """Carry out a request of the user, unless the player is closed. Errors become the notice."""
     if player.closed:
         return
+    click = Click(ui_command)
     player.notice = ""
     player.confirmation = ""
     player.end_introduction()
     player.guard(lambda: player.playhead.follow_handle())  # noqa: PLW0108  `playhead` may raise
-    player.guard(act)
+    with acting_for(click):
+        player.guard(act)
     player.wake()
 
 
@@ -49,30 +50,9 @@ def _dispatch(player: Player, ui_command: commands.UiCommand, compared: bool) ->
     if isinstance(command, commands.Question):
         player.ask(command, source)
     elif isinstance(command, commands.ClusterCommand):
-        with player.playhead.lock:
-            if not player.playhead.accepts_actions(source):  # It would need a fork.
-                require_no_running_cell(ui_command)
-            player.execute(command, source)
+        player.execute(command, source)
     else:
-        if _switches_run(player.playhead, command):
-            require_no_running_cell(ui_command)
         PLAYER_HANDLERS[type(command)](player, command)
-
-
-def _switches_run(playhead: Playhead, command: commands.PlayerCommand) -> bool:
-    """Whether this command would select another run."""
-    selected_branch = playhead.main.branch
-    match command:
-        case commands.ForkRun() | commands.Undo() | commands.OpenRecipe() | commands.LeaveStory():
-            return True
-        case commands.SelectRun(run=number):
-            return number != selected_branch.number
-        case commands.DeleteRun(run=number):
-            return any(branch.number == number for branch in selected_branch.ancestry)
-        case commands.GoToStep():
-            return selected_branch is not playhead.branches[0]
-        case _:
-            return False
 
 
 def copy_run(player: Player, text_format: str, caption: str) -> None:
@@ -116,8 +96,7 @@ def open_recipe(player: Player, name: str) -> None:
 
 def show_from_start(player: Player, cluster: Cluster, name: str) -> None:
     """Pause, and select this new run. A fork that is being made is cancelled."""
-    player.cancel_fork()
-    player.seek(lambda: player.playhead.add_recipe(cluster, name))
+    player.switch(lambda: player.playhead.add_recipe(cluster, name))
 
 
 def show_run(player: Player, run: Run, at_ms: float, *, playing: bool = True) -> None:
@@ -137,13 +116,9 @@ def _select(
     require_drawable(run)
     # Raise for an invalid time, or a cluster without a trace, before anything changes.
     run.trace.position_at(at_ms)
-    player.cancel_fork()
-    player.dismiss()
-    player.seek(lambda: select(run, at_ms))
+    player.switch(lambda: select(run, at_ms))
     if playing:
         player.play()
-    else:
-        player.pause()
 
 
 def open_run(player: Player, run: Run, *, playing: bool) -> None:
@@ -187,11 +162,10 @@ def leave_story(player: Player) -> None:
     A cluster continues in a fork, which takes actions at once and leaves the story as it is.
     """
     story = story_of(player)
-    player.show_step(replace(story, mode="lab"), play=False)
+    cluster = player.playhead.branches[0].cluster
+    fork = cluster.fork(story.step.at_ms) if cluster else None
+    player.show_step(replace(story, mode="lab"), play=False, fork=fork)
     player.set_speed(DEFAULT_SPEED)
-    cluster = player.playhead.main.branch.cluster
-    if cluster:
-        player.playhead.switch_to(cluster.fork(story.step.at_ms), story.step.at_ms)
 
 
 PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {

@@ -10,13 +10,16 @@ The user's `Cluster` object is a handle, which can be pointed at another run, su
 run is wrapped in a `Branch`, whose owner is the cluster or recording that the user holds. A fork of
 a cluster shares its parent's owner. `_control` points the owner at the run that the user selects.
 If another playhead has pointed the owner elsewhere, `follow_handle` selects that run here too.
+
+A click may not switch runs during a cell (running_cell.py). So a method that switches calls
+`_control` before it changes anything else, and a refused click leaves the playhead as it was.
 """
 
 from _thread import RLock
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from itertools import count, pairwise
+from itertools import pairwise
 from typing import TYPE_CHECKING, cast
 
 from raftcore import Cluster
@@ -40,6 +43,7 @@ from widgets.play.branch import (
 )
 from widgets.play.forks import ForkBuilder
 from widgets.play.frame_source import FrameObserver, FrameSource, RunMoment
+from widgets.play.running_cell import require_no_cell_since_click
 from widgets.size_limit import require_drawable
 
 if TYPE_CHECKING:
@@ -65,8 +69,8 @@ class Playhead:
     """
 
     def __init__(self, run: Run) -> None:
-        self._numbers = count(1)
-        self.branches = [Branch(next(self._numbers), run)]
+        self._next_number = 2
+        self.branches = [Branch(1, run)]
         self.branches[0].read_past()
         self.main = FrameSource(self.branches[0])
         self.compared = FrameSource(self.branches[0])
@@ -125,25 +129,36 @@ class Playhead:
     def _adopt(self, owner: Run) -> None:
         """Select the run of this cluster or recording, shown alone."""
         branch = self._branch_of(owner)
+        self._add_if_new(branch)
         branch.owner = owner
         self.main.branch = branch
         self.is_comparing = False
 
     def _control(self, branch: Branch) -> None:
-        """Select this branch, and point its owner at it."""
+        """Select this branch, add it if it is new, and point its owner at it.
+
+        Raises ControlError for a click during a cell.
+        """
         if branch.cluster and isinstance(branch.owner, Cluster):
-            switch_run(branch.owner, branch.cluster)
+            # The lock keeps a cell from writing between the check and the switch.
+            with simulation_of(branch.owner).lock:
+                self._require_may_select(branch.run)
+                switch_run(branch.owner, branch.cluster)
         else:  # a recording can't be switched, but it may have followed its cluster elsewhere
+            self._require_may_select(branch.run)
             branch.owner = _public_run(branch)
+        self._add_if_new(branch)
         self.main.branch = branch
 
-    def _add_made_from(self, branch: Branch, origin: Branch) -> None:
-        """Add a branch with the owner of `origin`. A fork of a recording gets its own cluster."""
-        if origin.cluster:
-            branch.owner = origin.owner
-        elif branch.cluster:
-            branch.owner = separate_cluster(branch.cluster)
-        self.branches.append(branch)
+    def _require_may_select(self, run: Run) -> None:
+        """Raise ControlError if a click would leave the selected run during a cell."""
+        if not is_same_run(run, self.main.branch.owner):
+            require_no_cell_since_click()
+
+    def _add_if_new(self, branch: Branch) -> None:
+        if branch not in self.branches:
+            self.branches.append(branch)
+            self._next_number += 1
 
     @property
     def shown_ms(self) -> float:
@@ -330,16 +345,17 @@ class Playhead:
             if fork.undone:
                 return self._add_undone(fork, fork.undone)
             branch = Branch(
-                next(self._numbers),
+                self._next_number,
                 fork.cluster,
                 fork.origin,
                 fork.at_ms,
                 inherited=len(simulation_of(fork.cluster).requested_actions),
             )
             branch.inherit(fork.origin)
-            self._add_made_from(branch, fork.origin)
-            self.select(fork.origin.number)
-            self.select(branch.number)
+            _inherit_owner(branch, fork.origin)
+            self._control(branch)
+            self.compared.branch = fork.origin
+            self.is_comparing = True
             self.go_to(fork.at_ms)
             return branch
 
@@ -353,7 +369,7 @@ class Playhead:
         parent = origin.parent if is_replaced and origin.parent else origin
         title = f"without: {undone.text}"
         branch = Branch(
-            next(self._numbers),
+            self._next_number,
             fork.cluster,
             parent,
             fork.at_ms,
@@ -362,7 +378,7 @@ class Playhead:
         )
         branch.is_undo = True
         branch.inherit(origin)
-        self._add_made_from(branch, origin)
+        _inherit_owner(branch, origin)
         self._control(branch)
         self.is_comparing = False
         self.go_to(fork.at_ms)
@@ -394,13 +410,13 @@ class Playhead:
         with self.lock:
             previous = self.main.branch
             branch = Branch(
-                next(self._numbers),
+                self._next_number,
                 cluster,
                 title=name,
                 inherited=len(simulation_of(cluster).requested_actions),
             )
             branch.recipe = name
-            self._add_made_from(branch, previous)
+            _inherit_owner(branch, previous)
             self._control(branch)
             self.is_comparing = False
             self.go_to_end()
@@ -418,17 +434,17 @@ class Playhead:
             if branch is self.branches[0]:
                 raise ControlError(f"{branch.name} can't be deleted: this lab was opened with it")
             at_ms = self.shown_ms
-            self.branches = [
-                other_branch
-                for other_branch in self.branches
-                if branch not in other_branch.ancestry
-            ]
-            if self.main.branch not in self.branches:
+            if branch in self.main.branch.ancestry:
                 self._control(branch.parent or self.branches[0])
                 if branch.recipe:
                     self.go_to_end()
                 else:
                     self.go_to(at_ms)
+            self.branches = [
+                other_branch
+                for other_branch in self.branches
+                if branch not in other_branch.ancestry
+            ]
             if (
                 self.compared.branch not in self.branches
                 or self.compared.branch is self.main.branch
@@ -476,6 +492,7 @@ class Playhead:
         with self.lock:
             self.follow_handle()
             self.compared.branch = self._branch_of(run)
+            self._add_if_new(self.compared.branch)
             self.is_comparing = self.compared.branch is not self.main.branch
 
     def show(self, run: Run, at_ms: float) -> None:
@@ -484,21 +501,22 @@ class Playhead:
         The cluster that was controlled before stays with its run. Raises ConfigError.
         """
         with self.lock:
+            self._require_may_select(run)
             self._adopt(run)
             self.go_to(at_ms)
 
-    def switch_to(self, run: Run, at_ms: float) -> None:
+    def switch_to(self, run: Run, at_ms: float, made_from: Branch | None = None) -> None:
         """Select this run as a click does, shown alone at this moment. Raises ConfigError.
 
-        A new run belongs to the owner of the selected one.
+        A new run belongs to the owner of `made_from`, which by default is the selected run.
         """
         with self.lock:
-            self._control(self._branch_of(run, made_from=self.main.branch))
+            self._control(self._branch_of(run, made_from or self.main.branch))
             self.is_comparing = False
             self.go_to(at_ms)
 
     def _branch_of(self, run: Run, made_from: Branch | None = None) -> Branch:
-        """The branch of this run, which is added to the lab if it is new."""
+        """The branch of this run. If the lab has none, a new one that is not added yet."""
         fixed_handle = fixed_run(run)
         branch_by_run_id = {id(branch.run): branch for branch in self.branches}
         if id(fixed_handle) in branch_by_run_id:
@@ -510,20 +528,27 @@ class Playhead:
         if origin and parent:
             at_ms = origin.at_ms
             inherited = origin.given
-        branch = Branch(next(self._numbers), fixed_handle, parent, at_ms, inherited=inherited)
+        branch = Branch(self._next_number, fixed_handle, parent, at_ms, inherited=inherited)
         if parent:
             branch.inherit(parent)
         branch.read_past()
         if made_from:
-            self._add_made_from(branch, made_from)
+            _inherit_owner(branch, made_from)
         else:
             branch.owner = run
-            self.branches.append(branch)
         return branch
 
     def stop_comparing(self) -> None:
         with self.lock:
             self.is_comparing = False
+
+
+def _inherit_owner(branch: Branch, origin: Branch) -> None:
+    """Give a new branch the owner of `origin`. A fork of a recording gets its own cluster."""
+    if origin.cluster:
+        branch.owner = origin.owner
+    elif branch.cluster:
+        branch.owner = separate_cluster(branch.cluster)
 
 
 def _public_run(branch: Branch) -> Run:

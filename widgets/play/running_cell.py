@@ -1,26 +1,64 @@
 """Keeps a click from switching the user's cluster to another run while a cell may be writing to it.
 
 The cell would not notice the switch, and its acknowledged writes would stay behind in the old run.
-The cell's own calls, such as `lab.undo()`, may still switch the run.
+So a click is carried out inside `acting_for`, and the playhead calls `require_no_cell_since_click`
+at the switch itself. A cell's own calls, such as `lab.undo()`, are not clicks, and may switch.
 """
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 
 from raftcore.vocabulary.errors import ControlError
 from widgets.jupyter import cell_outputs
 from widgets.play.commands import WAITED_FOR_CELL, UiCommand
 
 NO_SWITCH_DURING_CELL = (
-    "this click was refused because a cell was running: it would have switched to another run, "
-    "and left that cell's writes behind"
+    "the lab can't switch runs while a cell is running; "
+    "wait for the cell to finish or stop it (■ in the toolbar), then click again"
 )
 
 
-def require_no_running_cell(click: UiCommand) -> None:
-    """Raise ControlError if a cell is running, or if this click had to wait for one."""
-    if WAITED_FOR_CELL in click or cell_outputs.is_cell_running():
-        raise ControlError(NO_SWITCH_DURING_CELL)
+class SwitchRefusedError(ControlError):
+    """A click would have switched the run during a cell."""
 
 
-def require_no_cell_since(execution_count: int) -> None:
-    """Raise ControlError if a cell has started since `cell_outputs.execution_count` gave this."""
-    if cell_outputs.is_cell_running() or cell_outputs.execution_count() != execution_count:
-        raise ControlError(NO_SWITCH_DURING_CELL)
+class Click:
+    """A command from the browser, with what the kernel was doing when it arrived."""
+
+    def __init__(self, command: UiCommand) -> None:
+        self._execution_count = cell_outputs.execution_count()
+        self._came_during_cell = WAITED_FOR_CELL in command or cell_outputs.is_cell_running()
+
+    def overlaps_cell(self) -> bool:
+        """Whether a cell has run at any time between the click and now."""
+        return (
+            self._came_during_cell
+            or cell_outputs.is_cell_running()
+            or cell_outputs.execution_count() != self._execution_count
+        )
+
+
+_current_click: ContextVar[Click | None] = ContextVar("current_click", default=None)
+
+
+def current_click() -> Click | None:
+    """The click that this thread is carrying out, if any."""
+    return _current_click.get()
+
+
+@contextmanager
+def acting_for(click: Click | None) -> Iterator[None]:
+    """Within this block, this thread carries out this click. None stands for a user's code."""
+    token = _current_click.set(click)
+    try:
+        yield
+    finally:
+        _current_click.reset(token)
+
+
+def require_no_cell_since_click() -> None:
+    """Raise SwitchRefusedError if this thread carries out a click that overlaps a cell."""
+    click = current_click()
+    if click and click.overlaps_cell():
+        raise SwitchRefusedError(NO_SWITCH_DURING_CELL)

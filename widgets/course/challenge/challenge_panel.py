@@ -12,7 +12,6 @@ from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_request, show_from_start
-from widgets.play.running_cell import require_no_running_cell
 from widgets.views.base import View
 from widgets.views.svg import text_svg
 
@@ -69,10 +68,9 @@ class ChallengePanel(View):
             return
         player = self._player
         if player is not None:
-            handle_request(player, lambda: self._restart(player, command))
+            handle_request(player, command, lambda: self._restart(player))
 
-    def _restart(self, player: Player, click: UiCommand) -> None:
-        require_no_running_cell(click)
+    def _restart(self, player: Player) -> None:
         challenge = self._start.challenge
         # The prefix tells this run apart from a recipe (a ready-made run) with the same name.
         show_from_start(player, challenge.start(self._seed), f"Challenge: {challenge.name}")

@@ -24,7 +24,7 @@ from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.frame_source import without_fates
 from widgets.play.player import LIFECYCLE_LOCK, players_showing
-from widgets.play.running_cell import require_no_running_cell
+from widgets.play.running_cell import Click, acting_for
 from widgets.views.kernel_heartbeat import KernelHeartbeat
 from widgets.views.lab_svg import moment_svg
 from widgets.views.log.log_grid import LogGrid
@@ -83,7 +83,7 @@ class PredictionWidget(Unsendable, VBox):
         _remove_widgets(old_widgets)
 
     def _handle(self, command: UiCommand) -> None:
-        with LIFECYCLE_LOCK:
+        with acting_for(Click(command)), LIFECYCLE_LOCK:
             if self.comm is not None:  # a cell may have closed it since the click
                 self._execute(command)
 
@@ -96,8 +96,6 @@ class PredictionWidget(Unsendable, VBox):
                     self._hide_fates_until_answered()
                     save_answer(self._file, self.prediction, self._cell or "")
                 case {"type": "ShowContinuation"}:
-                    if self._lab_for_continuation():
-                        require_no_running_cell(command)
                     self.show_continuation()
                 case {"type": "AskAgain"} if self.prediction.seed is not None:
                     self.ask(

@@ -59,3 +59,16 @@ def test_the_keys_of_an_input_method_do_nothing_and_submit_keeps_the_client(note
         expect(lab.locator(".rl-command")).to_contain_text("奈良")
         expect(lab.locator(".rl-command [aria-label=client]")).to_have_value("C1")
     field.press("Escape")
+
+
+def test_a_narrow_lab_shows_the_limit_of_a_long_command(notebook: Page):
+    narrow_lab = 'Lab(cluster, playing=False, layout={"width": "640px"})'
+    bar = opened(notebook, SHOP.replace("Lab(cluster)", narrow_lab)).locator(".rl-command")
+    field = bar.get_by_label("command", exact=True)
+    field.fill(f"SET {'a_long_key_' * 8} {'a_long_value_' * 8}")
+    field.press("Enter")
+    outcome = bar.get_by_text("of at most 10 s")
+    outcome.wait_for(timeout=LIMIT_MS)
+    outcome_box = outcome.bounding_box()
+    bar_box = bar.bounding_box()
+    assert outcome_box["x"] + outcome_box["width"] <= bar_box["x"] + bar_box["width"]

@@ -2,7 +2,9 @@
 
 import threading
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
+from random import Random
 
 import pytest
 from helpers.waiting import wait_until
@@ -11,9 +13,10 @@ from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.modelcheck import Bounds, ModelPath, explore
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from widgets import ModelExplorer, Replay
+from widgets import CommandBar, ModelExplorer, Replay
 from widgets.play.branch import Branch
 from widgets.play.forks import ForkBuilder
+from widgets.play.player import Player
 from widgets.play.share import run_as_text, save_run
 from widgets.views import kernel_heartbeat
 from widgets.views.ring.ring import Ring
@@ -162,6 +165,18 @@ def test_heartbeats_are_sent_while_it_is_open_in_a_browser(
     assert beats[:2] == [1, 2]
     end(explorer)
     wait_until(lambda: set(threading.enumerate()) <= others)
+
+
+def test_a_client_of_a_model_has_no_time_limit() -> None:
+    model_path = ModelPath(Bounds(commands=1))
+    random = Random(1)
+    while not model_path.view.pending:
+        model_path.choose(random.randrange(len(model_path.enabled)))
+    with closing(CommandBar(model_path)) as bar:
+        Player.of(model_path).playhead.go_to_end()
+        Player.of(model_path).flush()
+        assert bar.state["request"]["status"] == "waiting"
+        assert "at most" not in bar.state["request"]["outcome"]
 
 
 def test_a_model_path_can_be_replayed_and_not_forked() -> None:

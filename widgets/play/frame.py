@@ -10,6 +10,7 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.events import AnyEvent
 from widgets.play.notable_events import NotableEvents
+from widgets.play.own_request import RequestInView
 from widgets.play.run_checker import CheckReport
 from widgets.play.speed import DEFAULT_SPEED
 from widgets.play.story_steps import StoryProgress
@@ -73,6 +74,7 @@ class LabState(Struct, frozen=True, kw_only=True):
         fork_prompt: The offer to fork for an action in the past or on a recording, or "".
         clipboard: The latest text to be copied.
         submitted: How many commands the user has submitted with the lab's controls.
+        own_request: The latest of those commands, while it takes precedence over other requests.
         story: The current story or introduction.
         shown_ms: The moment shown. A compared run that has not got that far shows its end.
         first_difference: Where the selected and the compared run first differ.
@@ -89,6 +91,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     fork_progress: ForkProgress | None = None
     clipboard: ClipboardText = ClipboardText()
     submitted: int = 0
+    own_request: RequestInView | None = None
     branches: tuple[BranchInfo, ...] = ()
     selected_run: int = 1
     compared_run: int | None = None
@@ -117,6 +120,7 @@ class Frame(Struct, frozen=True, kw_only=True):
         past: Whether the moment is before the end of the run.
         can_continue: Whether the run can advance beyond its current end.
         is_live: Whether the run is a live cluster.
+        has_client_limit: Whether all clients give up after `Config.client_limit_ms`.
         events: The events since the previous frame; after a jump, the run's latest events.
         position: The number of events up to this moment.
         discontinuity: Counts the jumps in time and between runs.
@@ -137,6 +141,7 @@ class Frame(Struct, frozen=True, kw_only=True):
     past: bool = False
     can_continue: bool = True
     is_live: bool = False
+    has_client_limit: bool = True
     check_report: CheckReport = CheckReport()
     events: tuple[AnyEvent, ...] = ()
     position: int = 0

@@ -19,6 +19,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent
 from widgets.play.branch import Branch
 from widgets.play.frame import Frame, LabState
+from widgets.play.own_request import RequestInView
 
 MAX_EVENTS = 4_000
 """The most events in one frame. After a longer jump, or one back, the views start afresh."""
@@ -74,6 +75,11 @@ class RunMoment(Struct, frozen=True):
     def view(self) -> ClusterView:
         view = replace(self.branch.run.trace.view_after(self.position), at_ms=self.at_ms)
         return without_fates(view) if self.hides_fates else view
+
+    def own_request(self) -> RequestInView | None:
+        """The command that the user has typed, while it waits and shortly after its answer."""
+        request = self.branch.adapter.own_request
+        return request.state_at(self.position, self.at_ms) if request else None
 
 
 def without_fates(view: ClusterView) -> ClusterView:
@@ -195,6 +201,7 @@ class FrameSource:
             past=moment.at_ms < moment.end_ms,
             can_continue=branch.adapter.can_continue,
             is_live=branch.adapter.is_live,
+            has_client_limit=branch.adapter.has_client_limit,
             check_report=branch.checker.report_at(position, not lab.playing, view),
             events=events,
             position=position,

@@ -657,6 +657,7 @@ class Player:
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,
             submitted=self._submission_count,
+            own_request=moments[0].own_request(),
             branches=tuple(branch.info for branch in playhead.branches),
             selected_run=moments[0].branch.number,
             compared_run=moments[1].branch.number if len(moments) > 1 else None,

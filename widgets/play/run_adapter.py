@@ -24,9 +24,9 @@ from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
 from raftcore.user_code.rule_code import ProgramSources
-from raftcore.vocabulary.actions import Action, StartWorkload, Submit
+from raftcore.vocabulary.actions import Action, CreateServer, StartWorkload, Submit
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE, select_actions
+from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE, SMALL_CLUSTER, select_actions
 from widgets.play.commands import (
     AddServer,
     ClusterCommand,
@@ -39,6 +39,7 @@ from widgets.play.commands import (
     describe_command,
     sending_client,
 )
+from widgets.play.own_request import OwnRequest
 
 if TYPE_CHECKING:
     from raftcore.recording import Recording
@@ -86,6 +87,10 @@ class RunAdapter:
     has_state_invariants = False
     is_live = False
     """Whether it is a live cluster, which keeps running even while the lab is paused."""
+    has_client_limit = True
+    """Whether all clients give up after `Config.client_limit_ms`."""
+    own_request: OwnRequest | None = None
+    """The latest command that the user has typed in this run, if it is a simulated cluster."""
 
     def __init__(self, run: Run, source: Cluster | None = None) -> None:
         self.run = run
@@ -215,7 +220,24 @@ class ClusterAdapter(RunAdapter):
 
     def execute(self, command: ClusterCommand) -> None:
         with simulation_of(self._cluster).one_gesture(describe_command(command), is_click=True):
+            self._require_room_for(command)
             self._take_actions(command)
+
+    def _require_room_for(self, command: ClusterCommand) -> None:
+        """Raise ControlError if the command would create more servers than a lab can show."""
+        actions = command.actions if isinstance(command, TakeActions) else (command,)
+        new_names = {action.server for action in actions if isinstance(action, CreateServer)}
+        unnamed_count = 1 if isinstance(command, AddServer) else 0
+        if not new_names and not unnamed_count:
+            return
+        names = set(self._cluster.view.servers) | new_names
+        for request in self.requested_actions:  # some may be scheduled for later
+            if isinstance(request.action, CreateServer) and not request.is_void:
+                names.add(request.action.server)
+        if len(names) + unnamed_count > SMALL_CLUSTER:
+            raise ControlError(
+                f"the lab shows at most {SMALL_CLUSTER} servers, so it can't create another one"
+            )
 
     def _take_actions(self, command: ClusterCommand) -> None:
         cluster = self._cluster
@@ -229,8 +251,7 @@ class ClusterAdapter(RunAdapter):
                     changed_membership(cluster.view.configuration, command)
                 )
             case SubmitText():
-                client = sending_client(cluster.view, command.client)
-                cluster.submit(command.text, client=client, through=command.through)
+                self._submit(command)
             case TakeActions():
                 now_ms = cluster.now_ms
                 for action in command.actions:
@@ -252,6 +273,14 @@ class ClusterAdapter(RunAdapter):
                     cluster.release_message(message)
             case _:
                 simulation_of(cluster).act_now(command)
+
+    def _submit(self, command: SubmitText) -> None:
+        cluster = self._cluster
+        client = sending_client(cluster.view, command.client)
+        start = len(cluster.trace)
+        cluster.submit(command.text, client=client, through=command.through)
+        sequence_num = simulation_of(cluster).world.clients[client].submitted
+        self.own_request = OwnRequest(cluster.trace, start, client, sequence_num)
 
     def _with_latest_requests(self, workload: StartWorkload) -> StartWorkload:
         """Copy the previous workload's commands, since the lab's control sets only the rate."""
@@ -279,6 +308,8 @@ class ClusterAdapter(RunAdapter):
 
 class ModelPathAdapter(RunAdapter):
     """A path of the model checker. It is repeated by its choices, not by a scenario."""
+
+    has_client_limit = False  # a model has no clock
 
     def __init__(self, run: Run, path: ModelPathLike) -> None:
         super().__init__(run)
@@ -310,6 +341,8 @@ class ModelPathAdapter(RunAdapter):
 
 class LiveRecordingAdapter(RunAdapter):
     """The recording of a live cluster, which can't be replayed or forked."""
+
+    has_client_limit = False  # a LiveClient may have its own limit, which is not in the trace
 
     def begin_fork(self, at_ms: float, without: Collection[int] = ()) -> NoReturn:
         raise ControlError(LIVE_RUN_IS_UNIQUE)

@@ -11,6 +11,8 @@ import { COMMANDS } from "./texts.js";
 
 const TEXT_PX = 12;
 const SHORTEST_OUTCOME_PX = 70;
+/** The share of the line that a waiting command keeps, if its outcome needs the rest. */
+const WAITING_COMMAND_SHARE = 1 / 3;
 const BUTTON_PADDING_PX = 16;
 const BOLD = 600;
 const ARROW = " → ";
@@ -95,7 +97,8 @@ export class AnswerLine {
   /**
    * Shortens a request to fit the width, and returns its command, outcome and notes: for example
    * "C1 SET x 1 → ", "ok from S5" and ", index 4". Notes are dropped first. Then the command's
-   * value is cut, then the outcome, and finally the key.
+   * value is cut, then the outcome, and finally the key. While the command waits, a long key is
+   * cut before the outcome, which ends with the client's time limit.
    * @param {RequestState} request @param {number} width
    */
   fitRequest(request, width) {
@@ -105,7 +108,9 @@ export class AnswerLine {
       fitter.measure(request.command),
       fitter.measure(request.shortest_command),
     );
-    const reservedWidth = Math.min(commandWidth, room - SHORTEST_OUTCOME_PX);
+    const isWaiting = request.status === "waiting";
+    const maxReservedWidth = isWaiting ? room * WAITING_COMMAND_SHARE : room - SHORTEST_OUTCOME_PX;
+    const reservedWidth = Math.min(commandWidth, maxReservedWidth);
     const outcome = fitter.fit(request.outcome, room - reservedWidth, BOLD);
     room -= fitter.measure(outcome, BOLD);
     const command = fitter.fit(request.command, room);

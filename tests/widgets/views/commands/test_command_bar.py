@@ -188,3 +188,26 @@ def test_a_request_that_waits_in_a_paused_lab_says_so():
             player.publish()
             assert bar.state["request"]["status"] == status
             assert "paused" not in bar.state["request"]["outcome"]
+
+
+def cluster_without_servers(limit_ms: float) -> Cluster:
+    cluster = Cluster(size=1, client_limit_ms=limit_ms)
+    cluster.crash("S1")
+    return cluster
+
+
+@pytest.mark.parametrize("playing", [True, False])
+def test_the_limit_counts_from_when_the_client_begins_the_command(playing: bool):
+    cluster = cluster_without_servers(10_000)
+    cluster.submit("SET first 1", client="C1")
+    cluster.submit("SET second 2", client="C1")
+    assert "at most" not in line_of(cluster)
+    cluster.run_for(11_200)
+    state = CommandBar().view_state(Frame(view=cluster.view, lab=LabState(playing=playing)))
+    assert state["request"]["outcome"] == Mentions("1.2 s … 10 s")
+
+
+def test_a_client_that_never_gives_up_has_no_limit():
+    cluster = cluster_without_servers(1e12)
+    cluster.submit("SET x 1")
+    assert "at most" not in line_of(cluster)

@@ -44,6 +44,11 @@ def unattended() -> Iterator[None]:
         _set_debugpy_tracing(enabled=True)
 
 
+def is_unattended() -> bool:
+    """Whether this code runs within `unattended`."""
+    return _is_unattended.get()
+
+
 def _set_debugpy_tracing(*, enabled: bool) -> None:
     """Choose whether the debugger of JupyterLab or VS Code, if it is on, can stop this thread."""
     debugpy = sys.modules.get("debugpy")

@@ -17,6 +17,7 @@ def switch_run(cluster: Cluster, target: Cluster) -> None:
     # Hold the old run's lock, so that a cell's action is not split between two runs.
     with old_run.lock, HANDLES_LOCK:
         cluster._simulation = new_run  # noqa: SLF001  private to this package
+        new_run.pace = old_run.pace  # so that slow motion continues after an Undo
         remaining_clusters = [
             handle for handle in live_targets(old_run.relations.clusters) if handle is not cluster
         ]

@@ -27,6 +27,7 @@ class Submission:
         client: ClientId,
         through: ServerId | None,
     ) -> None:
+        simulation.wait_to_act()
         with simulation.lock:
             operation = simulation.submit(command, client=client, through=through)
             self._request_position = len(simulation.requested_actions) - 1

@@ -3,6 +3,7 @@
 import random
 from collections.abc import Iterator
 from contextlib import contextmanager
+from textwrap import indent
 
 import pytest
 from playwright.sync_api import Locator, Page, expect
@@ -77,6 +78,8 @@ def running(page: Page, jupyter: Jupyter, code: str) -> Iterator[None]:
         expect(cell.locator(".jp-InputPrompt")).to_have_text("[*]:")
     finally:
         stop.touch()
+    if button(page, "full-speed").is_visible():  # A paused lab would hold the cell.
+        button(page, "full-speed").dispatch_event("click")
     expect(cell.locator(".jp-InputPrompt")).not_to_have_text("[*]:", timeout=LIMIT_MS)
     assert page.evaluate(ERRORS) == []
 
@@ -122,7 +125,8 @@ def test_a_click_acts_during_the_cell_that_has_opened_the_lab(notebook: Page, ju
         crashed_servers(notebook).wait_for(timeout=LIMIT_MS)
 
 
-def test_random_clicks_lose_no_acknowledged_write(notebook: Page, jupyter: Jupyter):
+@pytest.mark.parametrize("block", ["if True:", "with lab.slow_motion():"], ids=["plain", "block"])
+def test_random_clicks_lose_no_acknowledged_write(notebook: Page, jupyter: Jupyter, block: str):
     opened(notebook, LAB, REPLAY, "")
     lab = notebook.locator(".rl-lab")
 
@@ -156,12 +160,39 @@ def test_random_clicks_lose_no_acknowledged_write(notebook: Page, jupyter: Jupyt
         partition_and_heal,
     ]
     random.Random(1).shuffle(clicks)
-    with running(notebook, jupyter, WRITE_NEW_KEYS):
+    with running(notebook, jupyter, block + indent(WRITE_NEW_KEYS, "    ")):
         for click in clicks:
             click()
     # From that hook, matplotlib closes the figure that a cell is drawing.
     facts = "bool(acknowledged), len(lab.runs), hook_calls, replay_difference(), lost_keys()"
     assert printed(notebook, facts) == "True 1 [] None []"
+
+
+def test_a_loop_stalls_without_a_majority_and_both_the_cell_and_the_lab_say_why(
+    notebook: Page, jupyter: Jupyter
+):
+    opened(notebook, LAB.replace("size=5", "size=3"), "")
+    line = notebook.locator(".jp-OutputArea [role=status]", has_text="this code")
+    label = notebook.locator(".rl-lab .rl-slow-motion")
+    with running(notebook, jupyter, WORK["writes"]):
+        expect(label).to_be_hidden()
+        for name in ("S1", "S2"):
+            choose(notebook, "crash-menu", f"Crash {name}")
+        expect(line).to_contain_text("C1 is waiting", timeout=LIMIT_MS)
+        expect(label).to_contain_text("slowed")
+        label_box = label.bounding_box()
+        runs_box = notebook.locator(".rl-lab-runs").bounding_box()
+        assert label_box["y"] + label_box["height"] <= runs_box["y"]
+
+        button(notebook, "pause").click()
+        expect(line).to_contain_text("paused", timeout=LIMIT_MS)
+        expect(label).to_contain_text("paused")
+
+        choose(notebook, "crash-menu", "Restart S1")
+        button(notebook, "full-speed").click()
+        expect(line).to_contain_text("full speed", timeout=LIMIT_MS, ignore_case=True)
+        expect(label).to_be_hidden()
+    expect(line).to_have_count(0, timeout=LIMIT_MS)
 
 
 def test_the_lab_says_that_a_click_waits_until_it_has_acted(

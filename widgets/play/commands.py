@@ -88,6 +88,10 @@ class SetSpeed(Struct, frozen=True, tag=True):
     speed: Any
 
 
+class RunAtFullSpeed(Struct, frozen=True, tag=True):
+    """Let the code that is in slow motion continue at full speed."""
+
+
 class StepBack(Struct, frozen=True, tag=True):
     """Show the moment of the previous event."""
 
@@ -215,6 +219,7 @@ PlayerCommand: TypeAlias = (
     PlayRun
     | PauseRun
     | SetSpeed
+    | RunAtFullSpeed
     | StepBack
     | StepForward
     | PreviousNotable
@@ -237,6 +242,19 @@ PlayerCommand: TypeAlias = (
     | Question
     | CloseAnswer
 )
+
+TimeCommand: TypeAlias = (
+    PlayRun
+    | PauseRun
+    | SetSpeed
+    | StepBack
+    | StepForward
+    | PreviousNotable
+    | NextNotable
+    | GoToTime
+    | GoToEvent
+)
+"""The commands of the player that act on time."""
 
 ACTION_TYPES = tuple(kind.__name__ for kind in get_args(Action))
 

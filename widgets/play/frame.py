@@ -9,6 +9,7 @@ from raftcore.user_code.application import CommandSet
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.events import AnyEvent
+from widgets.play.code_speed import CodeSpeed
 from widgets.play.notable_events import NotableEvents
 from widgets.play.own_request import RequestInView
 from widgets.play.run_checker import CheckReport
@@ -68,6 +69,7 @@ class LabState(Struct, frozen=True, kw_only=True):
 
     Attributes:
         speed: Simulated milliseconds per real millisecond.
+        code_speed: Whether the user's code is in slow motion, or waits.
         notice: The latest error, or "".
         confirmation: What the latest command did, or "".
         memory_warning: Why the memory limit has paused the lab, or "".
@@ -83,6 +85,7 @@ class LabState(Struct, frozen=True, kw_only=True):
 
     playing: bool = False
     speed: float = DEFAULT_SPEED
+    code_speed: CodeSpeed = CodeSpeed.OFF
     notice: str = ""
     confirmation: str = ""
     memory_warning: str = ""

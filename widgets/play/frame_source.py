@@ -43,6 +43,11 @@ class FrameObserver:
         """The seconds that its browser needs to draw a frame; 0 if that is not known."""
         return 0.0
 
+    @property
+    def shows_play_button(self) -> bool:
+        """Whether a browser shows it now, and the user can continue a paused run there."""
+        return False
+
     def show(self, frame: Frame) -> None:
         """Show this frame."""
 

@@ -20,7 +20,8 @@ Locks, in the order in which they are taken
        switched to another run.
     A cluster's *clock* is one more lock: the right to advance its time. A call such as `run_until`
     takes the clock before any of the locks above, because its condition may use a lab. To avoid a
-    deadlock, a player never waits for the clock. It skips the slice (`Playhead.own_clocks`).
+    deadlock, a player never waits for the clock. It skips the slice (`Playhead.own_clocks`), or
+    hands it to a call that is in slow motion (slow_motion.py).
 
 Errors
     - If a command or a view fails, the error becomes the `notice`, and the lab continues.
@@ -32,6 +33,7 @@ from _thread import RLock
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
 from itertools import count
+from threading import current_thread, main_thread
 
 from raftcore import Cluster
 from raftcore.trace.handle import is_same_run
@@ -51,6 +53,7 @@ from widgets.play.playhead import Playhead
 from widgets.play.questions import OpenQuestion
 from widgets.play.run_adapter import adapt_run
 from widgets.play.schedule import Schedule
+from widgets.play.slow_motion import SlowMotion
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.play.story_steps import StoryProgress
 from widgets.size_limit import require_drawable, why_too_large
@@ -125,6 +128,7 @@ class Player:
         """The lab's story, if it has one. In the mode "story", playing stops at its step."""
         self._introduction: Introduction | None = None
         """While there is one, it sets the speed and advances the cluster."""
+        self.slow_motion = SlowMotion(self, self._playhead, LIFECYCLE_LOCK)
 
         # Feedback for the user, which each frame carries.
         self.notice = adapt_run(run).ending_error
@@ -168,6 +172,12 @@ class Player:
         return self._state is PlayState.PLAYING
 
     @property
+    def is_telling_story(self) -> bool:
+        """Whether playing only leads to the story's next step."""
+        story = self.story
+        return story is not None and story.mode == "story"
+
+    @property
     def _lock(self) -> RLock:
         """The playhead's lock. A closed player has nothing to guard, so any lock will do."""
         playhead = self._playhead
@@ -208,6 +218,7 @@ class Player:
             self._memory_warning = ""
             if self.notice == PLAYED_ELSEWHERE:
                 self.notice = ""
+            self.slow_motion.attach()
             self._play_order = next(_play_orders)
             self._state = PlayState.PLAYING
         self._pacer.wake()
@@ -215,6 +226,9 @@ class Player:
     def pause(self) -> None:
         """Pause every player of these clusters, and wait for the current slice."""
         for player in (self, *players_showing(self.clusters)):
+            # A cell that pauses the lab wants the clock for itself, and must not wait for Play.
+            if current_thread() is main_thread():
+                player.slow_motion.forget_click()
             player._stop()  # noqa: SLF001  another Player
 
     def _stop(self, notice: str = "") -> None:
@@ -225,6 +239,7 @@ class Player:
         self._pacer.wake()
         with self._lock:
             self._state = PlayState.PAUSED  # again: `set_visible` may have changed it meanwhile
+            self.slow_motion.hold()
 
     def set_visible(self, visible: bool) -> None:
         """Suspend playing while no browser shows the run, and resume when one does.
@@ -315,6 +330,31 @@ class Player:
             self.dismiss()
         self.pause()
 
+    def step_forward(self) -> None:
+        """Go to the next event, or let a call in slow motion run to it. Raises ControlError."""
+        with self._lock:
+            if not self.slow_motion.is_calling:
+                self.playhead.step_forward()
+                return
+            trace = self.cluster.trace
+            length = len(trace)
+            self.slow_motion.allow_step(self.cluster.now_ms, lambda: len(trace) > length)
+
+    def next_notable(self) -> None:
+        """Like `step_forward`, but for the next notable event."""
+        with self._lock:
+            playhead = self.playhead
+            if not self.slow_motion.is_calling:
+                playhead.next_notable()
+                return
+            start = playhead.moments[0]
+
+            def has_arrived() -> bool:
+                with playhead.lock:
+                    return start.branch.notable_events.after(start.position) is not None
+
+            self.slow_motion.allow_step(start.at_ms, has_arrived)
+
     def compare(self, run: Run) -> None:
         """Show this run beside the selected one. Raises ConfigError."""
         self.playhead.compare(run)
@@ -345,6 +385,7 @@ class Player:
         builder.complete()
         with self._lock:
             self._add_fork(builder)
+            self.slow_motion.hold()
         self._pacer.wake()
 
     def delete_run(self, number: int) -> None:
@@ -435,6 +476,7 @@ class Player:
                 ends, the views are sent nothing more.
         """
         self._state = PlayState.PAUSED
+        self.slow_motion.close()
         with LIFECYCLE_LOCK:
             if reason:
                 self._end_views(reason)
@@ -484,6 +526,7 @@ class Player:
         self.guard(lambda: self._forks.advance(self._lock, self._add_fork))
         playhead = self._playhead  # None if a rule has closed the player
         if playhead and schedule.take_frame():
+            self.guard(self.slow_motion.update)
             if any(observer.is_behind for observer in playhead.main.observers):
                 schedule.postpone_frame()
             else:
@@ -512,7 +555,7 @@ class Player:
             if self._is_superseded():
                 self._stop(PLAYED_ELSEWHERE)
                 return
-            if self.story and self.story.mode == "story":
+            if self.story and self.is_telling_story:
                 self._advance_story(span_ms, self.story.step.at_ms)
                 return
             try:
@@ -560,7 +603,10 @@ class Player:
         if self._introduction and self._introduction.is_over:
             self.end_introduction()
 
-        if self._introduction:
+        if self.slow_motion.is_calling:
+            self.slow_motion.allow(self.cluster.now_ms, span_ms)
+            self.playhead.catch_up_alone()
+        elif self._introduction:
             self._introduction.advance(span_ms)
             self.speed = self._introduction.speed
         else:
@@ -649,6 +695,7 @@ class Player:
         return LabState(
             playing=self.playing,
             speed=self.speed,
+            code_speed=self.slow_motion.code_speed,
             notice=self.notice,
             confirmation=self.confirmation,
             memory_warning=self._memory_warning,

@@ -47,6 +47,8 @@ def handle_request(player: Player, ui_command: commands.UiCommand, act: Callable
 def _dispatch(player: Player, ui_command: commands.UiCommand, compared: bool) -> None:
     source = player.playhead.compared if compared else player.playhead.main
     command = commands.parse_command(ui_command)
+    if isinstance(command, commands.ClusterCommand | commands.TimeCommand):
+        player.slow_motion.note_click()  # first, so that a cell does not rush past the effect
     if isinstance(command, commands.Question):
         player.ask(command, source)
     elif isinstance(command, commands.ClusterCommand):
@@ -82,6 +84,13 @@ def save_run(player: Player) -> None:
 def go_to_end(player: Player) -> None:
     player.dismiss()
     player.playhead.go_to_end()
+
+
+def run_at_full_speed(player: Player) -> None:
+    """Let the code continue at once. The lab then plays, so that Pause can hold the code again."""
+    player.slow_motion.choose_full_speed()
+    go_to_end(player)
+    player.play()
 
 
 def open_recipe(player: Player, name: str) -> None:
@@ -172,10 +181,11 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.PlayRun: lambda player, _: player.play(),
     commands.PauseRun: lambda player, _: player.pause(),
     commands.SetSpeed: lambda player, command: player.set_speed(command.speed),
+    commands.RunAtFullSpeed: lambda player, _: run_at_full_speed(player),
     commands.StepBack: lambda player, _: player.seek(player.playhead.step_back),
-    commands.StepForward: lambda player, _: player.seek(player.playhead.step_forward),
+    commands.StepForward: lambda player, _: player.seek(player.step_forward),
     commands.PreviousNotable: lambda player, _: player.seek(player.playhead.previous_notable),
-    commands.NextNotable: lambda player, _: player.seek(player.playhead.next_notable),
+    commands.NextNotable: lambda player, _: player.seek(player.next_notable),
     commands.GoToTime: lambda player, command: player.seek(
         partial(player.playhead.go_to, command.at_ms)
     ),

@@ -166,6 +166,11 @@ class Playhead:
         return self.moments[0].at_ms
 
     @property
+    def shows_past(self) -> bool:
+        """Whether an earlier moment is shown, instead of the end of the run. Takes no lock."""
+        return self._moment_ms is not None
+
+    @property
     def moments(self) -> tuple[RunMoment, ...]:
         """The selected run at the moment shown, and the compared one if there is one."""
         with self.lock:
@@ -324,6 +329,13 @@ class Playhead:
             if has_clocks:
                 self._catch_up()
         return True
+
+    def catch_up_alone(self) -> None:
+        """Continue only the compared cluster, while a call in slow motion runs the selected one."""
+        with self.lock, ExitStack() as stack:
+            cluster = self.compared.branch.cluster if self.is_comparing else None
+            if cluster and simulation_of(cluster).own_clock_if_free(stack):
+                self._catch_up()
 
     def _catch_up(self) -> None:
         """Let the compared cluster run towards the moment shown, if it is behind."""

@@ -8,6 +8,7 @@ from threading import RLock, current_thread, main_thread
 import pytest
 from helpers.frame_list import FrameList
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
+from helpers.slow_motion import RandomPace
 from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, ConditionNotReached, Rules
@@ -177,6 +178,32 @@ def test_a_model_solution_has_the_same_outcome_with_a_playing_lab(name: str, pla
     check_same_outcome(lambda: spec.start(1), lambda cluster: (spec.solution, cluster), play, here)
 
 
+def check_same_outcome_in_slow_motion(start, prepare) -> None:
+    alone = start()
+    expected = outcome(alone, *prepare(alone))
+
+    cluster = start()
+    call = prepare(cluster)
+    pace = simulation_of(cluster).pace = RandomPace(seed=1)
+    assert outcome(cluster, *call) == expected
+    assert cluster.trace.to_bytes() == alone.trace.to_bytes()
+    assert pace.requests
+
+
+@pytest.mark.parametrize("name", CALLS)
+def test_a_call_asks_for_its_time_and_has_the_same_outcome_in_slow_motion(name: str):
+    check_same_outcome_in_slow_motion(led_cluster, CALLS[name])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", CHALLENGES)
+def test_a_model_solution_has_the_same_outcome_in_slow_motion(name: str):
+    spec = CHALLENGES[name]
+    check_same_outcome_in_slow_motion(
+        lambda: spec.start(1), lambda cluster: (spec.solution, cluster)
+    )
+
+
 def test_a_real_lab_draws_each_state_that_a_condition_waits_in_and_then_plays_on():
     cluster = led_cluster()
     observer = FrameList()
@@ -254,6 +281,29 @@ def test_the_lab_plays_on_wherever_a_call_is_interrupted(play):
             cluster.run_for(0)
         elsewhere(player.advance, 1)
         assert cluster.now_ms == line
+
+
+@pytest.mark.parametrize("name", ["step", "run_until", "run_for"])
+def test_a_run_continues_as_usual_wherever_a_slow_call_is_interrupted(name: str):
+    def slow_call() -> tuple[Cluster, Callable[[], object]]:
+        cluster = Cluster(size=1)
+        simulation_of(cluster).pace = RandomPace(seed=1)
+        calls = {
+            "step": cluster.step,
+            "run_until": lambda: cluster.run_until(lambda: len(cluster.trace) > 2),
+            "run_for": lambda: cluster.run_for(1),
+        }
+        return cluster, calls[name]
+
+    alone = Cluster(size=1)
+    alone.run_to(1_000)
+    line_count = lines_of(slow_call()[1])
+    for line in range(1, line_count + 1, 1 + line_count // 100):
+        cluster, call = slow_call()
+        with suppress(KeyboardInterrupt), at_line(line, interrupt):
+            call()
+        elsewhere(cluster.run_to, 1_000)
+        assert cluster.trace.to_bytes() == alone.trace.to_bytes()
 
 
 def test_a_rule_that_runs_its_own_cluster_is_refused_while_another_thread_owns_the_clock():

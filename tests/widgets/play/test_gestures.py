@@ -8,12 +8,14 @@ from pathlib import Path
 import pytest
 from helpers.in_memory_source import InMemorySource
 from helpers.mentions import Mentions
+from helpers.slow_motion import RandomPace
 from msgspec import UNSET
 from msgspec.structs import replace
 
 from raftcore import Cluster, Recording, Rules, Scenario
 from raftcore.actions import Crash
 from raftcore.cluster.client_api import Client
+from raftcore.cluster.cluster import simulation_of
 from raftcore.course import CHALLENGES, ChallengeSpec, verify
 from raftcore.vocabulary.scenario import gesture_numbers
 from widgets import Lab
@@ -162,6 +164,23 @@ def test_a_call_or_click_counts_once_and_undo_leaves_the_scenario_as_it_was(name
             assert cluster.scenario.to_json() == scenario_json
         cluster.run_for(250)
         assert cluster.scenario.to_json() == scenario_json
+
+
+class StoppingPace(RandomPace):
+    """Ends the first call that asks for permission to act."""
+
+    def wait_for_action(self, now_ms: float) -> bool:
+        raise InterruptedError
+
+
+@pytest.mark.parametrize("name", CALLS)
+def test_in_slow_motion_a_call_waits_for_the_lab_before_it_acts(name: str):
+    cluster = prepared()
+    scenario_json = cluster.scenario.to_json()
+    simulation_of(cluster).pace = StoppingPace(seed=1)
+    with pytest.raises(InterruptedError):
+        CALLS[name](cluster)
+    assert cluster.scenario.to_json() == scenario_json
 
 
 def test_arrow_keys_on_one_slider_do_not_use_up_a_challenge():

@@ -175,6 +175,11 @@ class PlaybackBar(View, PlayerTraits):
         """The seconds that the browser needs to draw a frame, as it last reported them."""
         return self._draw_s
 
+    @property
+    def shows_play_button(self) -> bool:
+        """Whether a browser shows this bar now."""
+        return bool(self._showing_pages)
+
     def _on_message(self, widget: object, content: object, buffers: object) -> None:
         match content:
             case {"type": "ConfirmFrame", "frame": int(number), **details}:

@@ -3,4 +3,8 @@
 export const STATUS = {
   whyNoLeader: "Why does no server lead with a majority?",
   toNow: "Back to now",
+  fullSpeed: "Full speed",
+  slowMotion:
+    "Your code runs the cluster only as fast as the lab plays, and other cells wait for it. " +
+    "Full speed lasts until the cell ends.",
 };

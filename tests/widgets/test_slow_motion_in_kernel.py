@@ -1,0 +1,127 @@
+"""Slow motion in a real kernel, whose page sends its clicks to a subshell."""
+
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from helpers.kernel_page import Cell, Page, page_of_new_kernel
+from helpers.mentions import Mentions
+
+pytestmark = pytest.mark.slow
+
+LAB = """
+import os, threading, time
+from raftcore import Cluster
+from widgets import Lab, PlaybackBar
+from widgets.views import presence
+
+presence.MAX_SILENCE_S = 4
+cluster = Cluster(size=3, seed=5)
+client = cluster.client()
+client.set("x", 0)
+lab = Lab(cluster)
+lab.speed = 1 / 4
+(bar,) = (view for view in lab._player.playhead.observers if isinstance(view, PlaybackBar))
+"""
+LOOP = """
+while not os.path.exists("stop"):
+    client.set("x", 1)
+    print("written", flush=True)
+    time.sleep(0.02)
+"""
+HELD_BLOCK = """
+lab.pause()
+with lab.slow_motion():
+    client.set("x", 2)
+"""
+
+
+@pytest.fixture
+def page(tmp_path: Path) -> Iterator[Page]:
+    with page_of_new_kernel(tmp_path) as page:
+        yield page
+
+
+def show_lab(page: Page) -> str:
+    bar = page.evaluate("bar.model_id", after=LAB)
+    opening = page.tell(bar, type="OpenView")
+    page.attend()
+    page.wait_until(lambda: opening.is_idle)
+    return bar
+
+
+def writes(cell: Cell) -> int:
+    return cell.text().count("written")
+
+
+def lines(cell: Cell) -> list[str]:
+    return [output["data"]["text/plain"] for output in cell.outputs if "data" in output]
+
+
+def watch(page: Page, seconds: float) -> None:
+    end = time.monotonic() + seconds
+    page.wait_until(lambda: time.monotonic() > end)
+
+
+def test_a_loop_waits_for_a_restart_after_clicks_take_its_majority(page: Page, tmp_path: Path):
+    page.open_subshell()
+    bar = show_lab(page)
+    cell = page.start(LOOP)
+    page.wait_until(lambda: writes(cell))
+    assert lines(cell) == []
+
+    for server in ("S1", "S2"):
+        page.tell(bar, type="Crash", server=server)
+    page.wait_until(lambda: lines(cell))
+    watch(page, 1)
+    stalled_count = writes(cell)
+    page.tell(bar, type="Restart", server="S1")
+    page.wait_until(lambda: writes(cell) > stalled_count + 1 or cell.has_ended)
+
+    (tmp_path / "stop").touch()
+    assert page.finish(cell).reply["status"] == "ok"
+    assert lines(cell) == [Mentions("lab's speed … you clicked")]
+
+
+def test_pause_holds_a_loop_until_a_step_or_an_interrupt(page: Page):
+    page.open_subshell()
+    bar = show_lab(page)
+    cell = page.start(LOOP)
+    page.wait_until(lambda: writes(cell))
+    page.tell(bar, type="PauseRun")
+    page.wait_until(lambda: lines(cell) and not page.state(bar)["playing"])
+    watch(page, 1)
+    paused_ms = page.state(bar)["now_ms"]
+    watch(page, 7)  # longer than a silent page may keep a call waiting
+    assert page.state(bar)["now_ms"] == paused_ms
+
+    for _ in range(4):
+        page.tell(bar, type="StepForward")
+        watch(page, 0.2)
+    page.wait_until(lambda: page.state(bar)["now_ms"] > paused_ms)
+    assert page.state(bar)["now_ms"] < paused_ms + 60
+
+    page.interrupt()
+    assert page.finish(cell).reply["ename"] == "KeyboardInterrupt"
+    next_cell = page.run("client.set('y', 1); cluster.run_for(5_000); assert client.get('y') == 1")
+    assert lines(next_cell) == []
+
+
+def test_a_held_cell_ends_once_the_browser_is_gone(page: Page):
+    page.open_subshell()
+    show_lab(page)
+    cell = page.start(HELD_BLOCK)
+    page.wait_until(lambda: lines(cell))
+    assert lines(cell) == [Mentions("paused")]
+    page.leave()
+    assert page.finish(cell).reply["status"] == "ok"
+
+
+def test_without_a_subshell_a_block_runs_at_full_speed_and_says_why(page: Page):
+    show_lab(page)
+    assert lines(page.run(HELD_BLOCK)) == [Mentions("No slow motion … clicks")]
+
+
+def test_a_notebook_that_runs_without_a_browser_is_not_held_for_ever(page: Page):
+    page.run(LAB + HELD_BLOCK)

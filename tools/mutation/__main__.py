@@ -11,7 +11,6 @@ from collections import Counter
 from math import sqrt
 from pathlib import Path
 
-from tools.mutation.call_records import choose_tests
 from tools.mutation.functions import changed_files, find_functions
 from tools.mutation.mutant_generation import Mutant, mutants_of
 from tools.mutation.mutant_tests import MutantTests, Status
@@ -42,8 +41,7 @@ def main() -> None:
     if untested:
         budget_s = BUDGET_AGAIN_S if args.again else BUDGET_S
         changes = changed_files(args.since) if args.since else []
-        test_paths = choose_tests([mutant.function for mutant in sample], changes)
-        MutantTests(functions, untested, budget_s, WORK, results.save).run(test_paths)
+        MutantTests(functions, untested, changes, budget_s, WORK, results.save).run()
     _report(len(mutants), sample, results)
 
 

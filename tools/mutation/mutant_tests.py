@@ -2,7 +2,8 @@
 
 Each mutant has a forked process. It runs tests that call the changed function, and ends at the
 first failure. Some functions are called by nearly all tests. Then only the most specific ones run:
-those nearest to the function's folder, and among them one case of each test before any second case.
+those near the function's folder or in a file that has changed, and among them one case of each test
+before any second case.
 """
 
 from collections import Counter, defaultdict
@@ -14,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from tools.mutation.call_records import CallRecord, passes, record_calls
+from tools.mutation.call_records import CallRecord, choose_tests, passes, record_calls
 from tools.mutation.forked_jobs import end_after, run_forked
 from tools.mutation.functions import Function
 from tools.mutation.mutant_activation import ImportedFunctions
@@ -46,13 +47,15 @@ class MutantTests:
 
     functions: list[Function]
     mutants: list[Mutant]
+    changed_files: list[Path]
     budget_s: float
     """How long the tests that are chosen for one mutant take together, without the mutant."""
     folder: Path
     report: Callable[[Mutant, Status], None]
 
-    def run(self, test_paths: list[str]) -> None:
-        """Test each mutant with some of these tests, and report its status."""
+    def run(self) -> None:
+        """Test each mutant, and report its status."""
+        test_paths = choose_tests(self.functions, self.changed_files)
         options = [*PYTEST_OPTIONS, *test_paths]
         if pytest.main(options, plugins=[self]) != pytest.ExitCode.OK:
             raise SystemExit("The mutants could not be tested.")
@@ -74,7 +77,7 @@ class MutantTests:
             for label in record.labels:
                 callers[label].append(test)
         self._tests = {
-            function: _most_specific(function, callers[function.label], records, self.budget_s)
+            function: self._most_specific(function, callers[function.label], records)
             for function in {mutant.function for mutant in self.mutants}
         }
         self._confirm(self._test_mutants())
@@ -136,26 +139,25 @@ class MutantTests:
                 return count
         return len(tests)
 
+    def _most_specific(
+        self, function: Function, tests: list[pytest.Item], records: dict[pytest.Item, CallRecord]
+    ) -> list[pytest.Item]:
+        """The most specific tests that fit in the budget. Those of a file stay together."""
+        words = set(function.path.with_suffix("").parts)
+        changed_paths = {path.absolute() for path in self.changed_files}
+        cases: Counter[str] = Counter()
+        ranks = {}
+        for test in tests:
+            test_function = test.nodeid.partition("[")[0]
+            cases[test_function] += 1
+            test_words = {*test.path.parent.parts, test.path.stem.removeprefix("test_")}
+            nearness = len(words & test_words) + (test.path in changed_paths)
+            ranks[test] = -nearness, cases[test_function], records[test].seconds
 
-def _most_specific(
-    function: Function,
-    tests: list[pytest.Item],
-    records: dict[pytest.Item, CallRecord],
-    budget_s: float,
-) -> list[pytest.Item]:
-    """The most specific tests that fit in the budget. Those of a file stay together."""
-    words = set(function.path.with_suffix("").parts)
-    cases: Counter[str] = Counter()
-    ranks = {}
-    for test in tests:
-        test_function = test.nodeid.partition("[")[0]
-        cases[test_function] += 1
-        test_words = {*test.path.parent.parts, test.path.stem.removeprefix("test_")}
-        ranks[test] = -len(words & test_words), cases[test_function], records[test].seconds
-
-    by_file = defaultdict(list)
-    for test in sorted(tests, key=ranks.__getitem__):
-        if records[test].seconds <= budget_s or not by_file:
-            by_file[test.path].append(test)
-            budget_s -= records[test].seconds
-    return [test for file_tests in by_file.values() for test in file_tests]
+        by_file = defaultdict(list)
+        left_s = self.budget_s
+        for test in sorted(tests, key=ranks.__getitem__):
+            if records[test].seconds <= left_s or not by_file:
+                by_file[test.path].append(test)
+                left_s -= records[test].seconds
+        return [test for file_tests in by_file.values() for test in file_tests]

@@ -5,6 +5,7 @@ its methods, so wait with `page.wait_until`.
 """
 
 import json
+import os
 from ast import literal_eval
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -168,7 +169,10 @@ class Page:
 def page_of_new_kernel(folder: Path) -> Iterator[Page]:
     """Start a kernel in this folder, and connect a page to it."""
     manager = KernelManager()
-    manager.start_kernel(cwd=folder)
+    # With this variable, ipykernel would not forward the output of child processes.
+    environment = dict(os.environ)
+    environment.pop("PYTEST_CURRENT_TEST", None)
+    manager.start_kernel(cwd=folder, env=environment)
     try:
         with page_of(manager) as page:
             yield page

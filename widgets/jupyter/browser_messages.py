@@ -10,6 +10,8 @@ from typing import Any
 from IPython.core.getipython import get_ipython
 from ipywidgets import Widget
 
+from widgets.jupyter.output_routing import keep_output_in_cells
+
 
 def handle_beside_cells(widget: Widget) -> None:
     """Handle this widget's messages in the subshell that the browser names, if it names one."""
@@ -19,6 +21,7 @@ def handle_beside_cells(widget: Widget) -> None:
     # ipykernel 7.4 treats each message as a reply, and redirects it to the shell for which the
     # comm last sent something. That is often the main shell.
     widget.comm._reply_subshell_for = _choose_shell  # noqa: SLF001  likewise
+    keep_output_in_cells(widget.model_id)
 
 
 def is_in_subshell() -> bool:

@@ -115,6 +115,12 @@ def is_cell_running() -> bool:
     return shell is not None and shell.display_trap._nested_level > 0  # noqa: SLF001
 
 
+def is_output_captured() -> bool:
+    """Whether a cell is collecting what all threads display, as `%%capture` does."""
+    shell = get_ipython()
+    return shell is not None and hasattr(shell.display_pub, "outputs")
+
+
 def execution_count() -> int:
     """A number that grows with each cell that runs."""
     shell = get_ipython()

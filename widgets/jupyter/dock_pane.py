@@ -9,6 +9,8 @@ from IPython.core.getipython import get_ipython
 from ipywidgets import DOMWidget
 from sidecar import Sidecar
 
+from widgets.jupyter.browser_messages import handle_beside_cells
+
 PANE_TITLE = "Raft lab"
 """Other widgets may have panes too, so the browser recognises a lab's pane by this title."""
 
@@ -82,6 +84,7 @@ class DockPane:
 
     def _open(self) -> None:
         self._sidecar = Sidecar(title=PANE_TITLE, anchor="split-right")
+        handle_beside_cells(self._sidecar)  # The browser reports the id of the pane.
         shell = get_ipython()
         if shell is not None:
             shell.events.register("post_run_cell", self._close_if_unused)

@@ -55,7 +55,8 @@ class UpdatableOutput:
             self._send()
 
     def _send(self) -> None:
-        if self._handle is not None:
+        # A captured update would become part of the cell's result. The page asks for it later.
+        if self._handle is not None and not cell_outputs.is_output_captured():
             metadata = self._metadata()
             self._handle.update(self._data, raw=True, metadata=metadata)
 

@@ -70,6 +70,23 @@ from widgets import Lab, Ring
 lab = Lab(Cluster(size=3), playing=False)
 display(lab, Ring(lab.cluster, layout={"width": "321px"}))"""
 
+PAUSED_LAB = """from raftcore import Cluster
+from widgets import Lab
+cluster = Cluster(size=3)
+cluster.client().set("city", "Oslo")
+lab = Lab(cluster, playing=False).dock()"""
+# The kernel drops these messages itself, because a slow machine may not reach Jupyter's rate limit.
+WRITE_WHILE_UPDATES_ARE_LOST = """import time
+from unittest.mock import patch
+from widgets import KvTable
+(table,) = (view for view in lab._player.playhead.observers if isinstance(view, KvTable))
+with patch.object(type(table.comm), "publish_msg"):
+    cluster.client().set("city", "Bergen")
+    cluster.run_for(200)
+    while "Bergen" not in str(table.state) or "Oslo" in str(table.state):
+        time.sleep(0.05)
+    time.sleep(0.5)"""
+
 
 @pytest.fixture
 def page(notebook: Page) -> Page:
@@ -162,6 +179,14 @@ def test_a_docked_lab_works_although_every_model_starts_late(page: Page, browser
     finally:
         page.evaluate("endDelay()")
     assert any("Failed to initialize model" in error for error in browser_errors)
+
+
+def test_a_paused_lab_catches_up_after_its_updates_were_lost(page: Page):
+    put(page, PAUSED_LAB)
+    keys = page.locator(".rl-lab .rl-keys")
+    expect(keys).to_contain_text("Oslo", timeout=LIMIT_MS)
+    execute(page, WRITE_WHILE_UPDATES_ARE_LOST)
+    expect(keys).to_contain_text("Bergen", timeout=LIMIT_MS)
 
 
 @needs_posix("SIGSTOP")

@@ -1,8 +1,10 @@
 // The script of the heartbeat model; each page has one. It tells the kernel that the page is still
-// open (presence.py), and keeps the notebook's pictures up to date (updatable_output.py). It uses
-// no timer, since browsers slow down timers in background tabs.
+// open (presence.py), reports lost messages (lost_updates.py), and keeps the notebook's pictures up
+// to date (updatable_output.py). It uses no timer, since browsers slow down timers in background
+// tabs.
 
 import { isKernelGone, parseTexts } from "./kernel_model.js";
+import { watchUpdates } from "./lost_updates.js";
 import loader from "./view_loader.js";
 
 /** The shortest time between confirmations. All views ask for one at about the same time. */
@@ -41,15 +43,18 @@ export default {
     loader.initialize({ model });
     const manager = model.widget_manager;
     const { send } = parseTexts(model);
+    const updates = watchUpdates();
     let confirmedAt = Number.NEGATIVE_INFINITY;
     const confirmPresence = () => {
       if (isKernelGone(model) || performance.now() - confirmedAt < MIN_INTERVAL_MS) return;
       confirmedAt = performance.now();
       const outputs = Array.from(updatableOutputs(manager), ({ tag }) => tag);
-      send({ type: "ConfirmPresence", outputs });
+      send({ type: "ConfirmPresence", outputs, first_lost_update: updates.takeFirstLost() });
     };
-    const onMessage = (/** @type {unknown} */ _kernel, /** @type {unknown} */ message) =>
+    const onMessage = (/** @type {unknown} */ _kernel, /** @type {any} */ message) => {
+      updates.noteMessage(message);
       applyUpdate(manager, message);
+    };
     const messages = manager?.kernel?.iopubMessage;
     messages?.connect(onMessage);
     model.on("destroy", () => messages?.disconnect(onMessage));

@@ -13,6 +13,7 @@ from ipywidgets.widgets.trait_types import InstanceDict
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
+from widgets.jupyter.lost_updates import NumberedUpdates
 
 LayoutLike: TypeAlias = "ipywidgets.Layout | dict[str, str] | None"
 
@@ -50,14 +51,14 @@ class OptionalLayout(traitlets.HasTraits):
         return None
 
 
-class Box(OptionalLayout, ipywidgets.Box):  # type: ignore[misc]  # ipywidgets has no types
+class Box(OptionalLayout, NumberedUpdates, ipywidgets.Box):  # type: ignore[misc]  # ipywidgets has no types
     """Widgets side by side."""
 
     def __init__(self, children: Iterable[ipywidgets.DOMWidget], *classes: str) -> None:
         super().__init__(tuple(children), _dom_classes=classes)
 
 
-class VBox(OptionalLayout, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has no types
+class VBox(OptionalLayout, NumberedUpdates, ipywidgets.VBox):  # type: ignore[misc]  # ipywidgets has no types
     """Widgets in a column."""
 
     def __init__(self, children: Iterable[ipywidgets.DOMWidget], *classes: str) -> None:

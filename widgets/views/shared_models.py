@@ -16,6 +16,7 @@ from traitlets import Bool, Int
 from widgets.assets import read_assets
 from widgets.jupyter import busy_kernel, cell_outputs
 from widgets.jupyter.browser_messages import handle_beside_cells, is_in_subshell
+from widgets.jupyter.lost_updates import NumberedUpdates, resend_states
 from widgets.jupyter.updatable_output import refresh_output
 from widgets.views.presence import can_hear_pages, presence
 
@@ -28,7 +29,7 @@ With this loader, a view's model survives a slow start.
 ROLL_CALL_INTERVAL_S = 3
 
 
-class Heartbeat(AnyWidget):
+class Heartbeat(NumberedUpdates, AnyWidget):
     """Shows the pages that the kernel is alive, and asks whether they are still there.
 
     It also carries the styles that all views share.
@@ -75,6 +76,8 @@ class Heartbeat(AnyWidget):
         # each.
         for output in content["outputs"]:
             refresh_output(output["id"], output["version"])
+        if "first_lost_update" in content:
+            resend_states(content["first_lost_update"])
 
 
 _models: dict[type[AnyWidget], AnyWidget] = {}

@@ -3,6 +3,7 @@
 from math import inf
 from pathlib import Path
 
+import pytest
 from msgspec import UNSET
 from msgspec.structs import replace
 
@@ -10,7 +11,8 @@ from raftcore import PRODUCTION, Cluster, Config, ReadMode
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation, history
 from raftcore.recording import Recording
-from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
+from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Append, Cas, Delete, Get, Set
+from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed, Invoked, MessageSent
 from raftcore.vocabulary.reasons import Reason
 
@@ -51,6 +53,18 @@ def test_every_command_becomes_an_operation_with_its_answer() -> None:
         assert isinstance(cluster.trace[int(operation.began)], Invoked)
         assert isinstance(cluster.trace[int(operation.ended)], Completed)
     assert check(operations).verdict is Verdict.LINEARIZABLE
+
+
+def test_a_refused_append_says_nothing_about_the_value_of_its_key() -> None:
+    cluster = led_cluster(size=1)
+    client = cluster.client("C1")
+    client.set("x", "a" * MAX_VALUE_BYTES)
+    with pytest.raises(CommandError):
+        client.append("x", "a")
+
+    _, refused = history(cluster)
+    assert refused.ok is False
+    assert refused.value is UNSET
 
 
 def test_an_operation_without_an_answer_never_ends() -> None:

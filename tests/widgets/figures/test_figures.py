@@ -261,6 +261,14 @@ def test_the_log_grid_shows_the_moment_that_is_asked_for():
     assert "down" in texts(figure)
 
 
+def test_the_log_grid_lists_every_command_of_a_short_log():
+    cluster = Cluster(size=3, seed=1)
+    keys = [f"order/{number}" for number in range(6)]
+    for key in keys:
+        cluster.client("C1").set(key, "paid by credit card")
+    assert texts(log_grid(cluster)) == Mentions(" … ".join(keys))
+
+
 def test_the_log_grid_escapes_text():
     cluster = Cluster(size=3, seed=1)
     cluster.client("C1").set("x", "<b>v</b>")

@@ -30,6 +30,15 @@ while not os.path.exists("stop"):
     print("written", flush=True)
     time.sleep(0.02)
 """
+LOOP_WITH_AWAIT = """
+import asyncio
+from IPython.display import clear_output
+with lab.slow_motion():
+    while True:
+        client.set("x", 1)
+        clear_output(wait=True)
+        await asyncio.sleep(0.01)
+"""
 HELD_BLOCK = """
 lab.pause()
 with lab.slow_motion():
@@ -108,6 +117,21 @@ def test_pause_holds_a_loop_until_a_step_or_an_interrupt(page: Page):
     assert lines(next_cell) == []
 
 
+def test_a_held_cell_that_clears_its_output_says_why_and_one_with_await_can_be_interrupted(
+    page: Page,
+):
+    page.open_subshell()
+    bar = show_lab(page)
+    cell = page.start(LOOP_WITH_AWAIT)
+    page.wait_until(lambda: lines(cell))
+    page.tell(bar, type="PauseRun")
+    page.wait_until(lambda: "paused" in lines(cell)[-1])
+
+    watch(page, 0.5)
+    page.interrupt()
+    assert page.finish(cell).reply["status"] == "error"
+
+
 def test_a_held_cell_ends_once_the_browser_is_gone(page: Page):
     page.open_subshell()
     show_lab(page)
@@ -120,7 +144,7 @@ def test_a_held_cell_ends_once_the_browser_is_gone(page: Page):
 
 def test_without_a_subshell_a_block_runs_at_full_speed_and_says_why(page: Page):
     show_lab(page)
-    assert lines(page.run(HELD_BLOCK)) == [Mentions("No slow motion … clicks")]
+    assert lines(page.run(HELD_BLOCK)) == [Mentions("full speed … clicks")]
 
 
 def test_a_notebook_that_runs_without_a_browser_is_not_held_for_ever(page: Page):

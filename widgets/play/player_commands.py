@@ -47,7 +47,11 @@ def handle_request(player: Player, ui_command: commands.UiCommand, act: Callable
 def _dispatch(player: Player, ui_command: commands.UiCommand, compared: bool) -> None:
     source = player.playhead.compared if compared else player.playhead.main
     command = commands.parse_command(ui_command)
-    if isinstance(command, commands.ClusterCommand | commands.TimeCommand):
+    has_no_effect_yet = isinstance(command, commands.SetSpeed) and not player.playing
+    if (
+        isinstance(command, commands.ClusterCommand | commands.TimeCommand)
+        and not has_no_effect_yet
+    ):
         player.slow_motion.note_click()  # first, so that a cell does not rush past the effect
     if isinstance(command, commands.Question):
         player.ask(command, source)

@@ -14,7 +14,7 @@ from widgets.jupyter import cell_outputs
 from widgets.play.commands import WAITED_FOR_CELL, UiCommand
 
 NO_SWITCH_DURING_CELL = (
-    "the lab can't switch runs while a cell is running; "
+    "the lab can't undo, fork or switch runs while a cell is running; "
     "wait for the cell to finish or stop it (■ in the toolbar), then click again"
 )
 

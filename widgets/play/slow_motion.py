@@ -13,10 +13,12 @@ from _thread import RLock
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from math import inf
+from threading import current_thread, main_thread
 from typing import NamedTuple, Protocol
 
 from raftcore import Cluster
 from raftcore._support.console import is_unattended
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.cluster.cluster import simulation_of
 from raftcore.cluster.simulation import Simulation, is_held_here
 from widgets.jupyter import busy_kernel, cell_outputs
@@ -82,12 +84,14 @@ class SlowMotion:
         self._player_locks = (lifecycle_lock, playhead.lock)
 
         # Whether it is on. Cells are numbered by `_running_cell`.
-        self._blocks: set[object] = set()
-        """A token for each block that is open."""
+        self._blocks: dict[object, int] = {}
+        """Maps a token for each open block to the cell that opened it."""
         self._clicked_cell: int | None = None
         """The latest cell during which the user has clicked."""
         self._full_speed_cell: int | None = None
         """The latest cell during which the user has chosen full speed."""
+        self._cancelled_cell: int | None = None
+        """The latest cell whose wait was interrupted without a KeyboardInterrupt (`_wait`)."""
         self._has_had_call = False
         """Whether the user's code has used the cluster since slow motion began."""
         self._expected_until_s = time.monotonic() + MAX_OPENING_S
@@ -118,18 +122,21 @@ class SlowMotion:
         token = object()
         self._prepare()
         try:
-            self._blocks.add(token)
+            self._blocks[token] = _running_cell()
             yield
         finally:
-            self._blocks.discard(token)
-            if not self._blocks and not cell_outputs.is_cell_running():
+            self._blocks.pop(token, None)
+            if not self._blocks and self._full_speed_cell == BETWEEN_CELLS:
                 self._full_speed_cell = None
             self.update()
 
     def note_click(self) -> None:
-        """Slow motion for the rest of the running cell, if there is one."""
+        """Slow motion for the rest of the running cell, if there is one.
+
+        If that cell is in a block, slow motion still ends with the block.
+        """
         cell = _running_cell()
-        if cell != BETWEEN_CELLS:
+        if cell != BETWEEN_CELLS and not self._has_block_of(cell):
             self._prepare()
             self._clicked_cell = cell
 
@@ -165,7 +172,8 @@ class SlowMotion:
     def is_on(self) -> bool:
         """Whether a block or a click has asked for slow motion."""
         is_clicked = self._clicked_cell is not None and self._clicked_cell == _running_cell()
-        return bool(self._blocks) or is_clicked
+        is_cancelled = self._cancelled_cell is not None and self._cancelled_cell == _running_cell()
+        return (bool(self._blocks) or is_clicked) and not is_cancelled
 
     @property
     def code_speed(self) -> CodeSpeed:
@@ -180,7 +188,7 @@ class SlowMotion:
         if self._player.is_telling_story or not (is_shown or is_expected):
             return CodeSpeed.UNWATCHED
         is_playing = self._player.playing
-        if is_playing and self._full_speed_cell == _running_cell():
+        if is_playing and self._full_speed_cell in (_running_cell(), BETWEEN_CELLS):
             return CodeSpeed.FULL
         if playhead.shows_past:
             return CodeSpeed.PAST
@@ -212,6 +220,9 @@ class SlowMotion:
         playhead = self._playhead
         observers = playhead.main.observers if playhead else []
         return any(observer.shows_play_button for observer in observers)
+
+    def _has_block_of(self, cell: int) -> bool:
+        return cell in list(self._blocks.values())
 
     # ---- for the player
 
@@ -253,12 +264,12 @@ class SlowMotion:
         if is_unattended() or any(map(is_held_here, self._player_locks)):
             return False
         self._has_had_call = True
-        cell = _running_cell()
-        if not self._line.is_below(cell):
-            self._line.display(cell, self._text())
         code_speed = self.code_speed
-        if not code_speed.holds_calls:  # The cell may end before the player's next update.
-            self._line.update(self._text())
+        cell = _running_cell()
+        is_cell_thread = current_thread() is main_thread()
+        is_cell_slowed = is_cell_thread or cell == self._clicked_cell or self._has_block_of(cell)
+        if is_cell_slowed:
+            self._line.show(cell, code_speed, self._text)
         return code_speed.holds_calls
 
     def wait_for_time(self, now_ms: float, due_ms: float) -> float:
@@ -272,14 +283,14 @@ class SlowMotion:
         allowed_ms = self._allowed_ms
         if self._player.playing and allowed_ms > now_ms:
             return allowed_ms
-        self._wakeup.wait(POLL_S)
+        self._wait(self._wakeup.wait)
         return now_ms
 
     def wait_for_action(self, now_ms: float) -> bool:
         """Return whether the call may take an action."""
         if self.code_speed is CodeSpeed.SLOW or self._unfinished_step(now_ms):
             return True
-        time.sleep(POLL_S)
+        self._wait(time.sleep)
         self._latest_wait_s = time.monotonic()
         return False
 
@@ -288,6 +299,18 @@ class SlowMotion:
         is_beside_lab = self._player.playing and simulation is self._simulation
         needs_advice = is_beside_lab and not self._blocks and not self.code_speed.holds_calls
         return TIMEOUT_ADVICE if needs_advice else ""
+
+    def _wait(self, sleep: Callable[[float], None]) -> None:
+        """Wait for a moment, and end slow motion if the cell is being cancelled.
+
+        In a cell that uses `await`, an interrupt raises nothing, and cancels the cell at its next
+        `await`. A call that kept waiting would never let it get there.
+        """
+        interrupts = []
+        with Uninterrupted(lambda: interrupts.append(_running_cell())):
+            sleep(POLL_S)
+        if interrupts and interrupts[0] != BETWEEN_CELLS:
+            self._cancelled_cell = interrupts[0]
 
     def _unfinished_step(self, now_ms: float) -> _Step | None:
         step = self._step

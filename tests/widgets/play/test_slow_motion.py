@@ -305,7 +305,6 @@ ACTING_CLICKS = [
     {"kind": "Crash", "server": "S1"},
     {"kind": "SubmitText", "client": "C2", "text": "SET x 1"},
     {"kind": "PauseRun"},
-    {"kind": "SetSpeed", "speed": 1},
     {"kind": "StepForward"},
     {"kind": "StepBack"},
     {"kind": "GoToTime", "at_ms": 1},
@@ -329,6 +328,28 @@ def test_a_click_that_only_looks_slows_nothing(lab, cells, kind: str):
     assert write(lab)
 
 
+@pytest.mark.parametrize("playing", [True, False])
+def test_a_new_speed_slows_a_cell_only_if_the_lab_plays(lab, cells, playing: bool):
+    lab.playing = playing
+    send(lab, "SetSpeed", speed=1)
+    lab.cluster.heal()
+    assert code_speed(lab) is (CodeSpeed.SLOW if playing else CodeSpeed.OFF)
+
+
+def test_a_click_inside_a_block_does_not_slow_the_code_after_it(lab, cells):
+    with lab.slow_motion():
+        send(lab, "PauseRun")
+    assert in_thread(partial(write, lab)).result(LIMIT_S)
+
+
+def test_a_block_in_an_earlier_cells_thread_puts_no_line_below_later_cells(lab, cells):
+    with lab.slow_motion():
+        held(lab, partial(write, lab))
+        cells.count += 1
+        time.sleep(0.1)
+        assert line(lab) == ""
+
+
 def test_a_click_between_cells_slows_nothing(lab, cells):
     cells.is_running = False
     send(lab, "PauseRun")
@@ -344,7 +365,8 @@ def test_a_cell_that_pauses_the_lab_after_a_click_does_not_hold_itself(lab, cell
 
 def test_full_speed_lasts_for_the_cell_but_pause_still_holds_it(lab, cells):
     cluster = lab.cluster
-    send(lab, "SetSpeed", speed=SLOWEST)
+    lab.speed = SLOWEST
+    send(lab, "PauseRun")
     call = held(lab, partial(cluster.run_for, 5_000))
     assert line(lab) == Mentions("paused … Play … Other cells wait")
     assert "paused" in label(lab)
@@ -368,13 +390,15 @@ def test_full_speed_lasts_for_the_cell_but_pause_still_holds_it(lab, cells):
         assert code_speed(lab) is CodeSpeed.SLOW
 
 
-def test_full_speed_outside_a_cell_lasts_for_the_block(lab):
+def test_full_speed_outside_a_cell_lasts_for_the_block(lab, cells):
     for _ in range(2):
+        cells.is_running = False
         with lab.slow_motion():
             lab.play()
             lab.cluster.heal()
             assert code_speed(lab) is CodeSpeed.SLOW
             send(lab, "RunAtFullSpeed")
+            cells.is_running = True
             assert code_speed(lab) is CodeSpeed.FULL
 
 

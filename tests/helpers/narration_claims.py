@@ -199,14 +199,14 @@ CLAIMS: dict[str, Callable[..., object]] = {
     rf"{S} is no longer a voter and steps down\.": lambda s, name: (
         name not in s.after.servers[name].configuration.all_voters
     ),
-    rf"{CONFIRMED}(?:, from \S+ own term)?, so {S} commits .*?(applies .*)?\.": commits,
+    rf"{CONFIRMED}(?:, from \S+ own term)?, so {S} commits .*?((?:applies|skips) .*)?\.": commits,
     rf"{CONFIRMED}, but {S} can't commit it: it is from an older term\.": (waits_for_own_term),
     rf"{S}, the only voter, commits (?:entry |entries \d+–){N}.*\.": lambda s, name, last: (
         s.after.servers[name].commit_index == int(last)
     ),
     (
         rf"{S} (?:appends .* and )?learns(?: from S\d+)? that (?:entry |entries \d+–){N} \w+ "
-        r"committed(, and applies \w+)?\."
+        r"committed(, and (?:applies|skips) [\w ]+)?\."
     ): has_committed,
     (
         rf"{REFUSES_VOTE}: \2's last entry is from term {N}, "

@@ -13,6 +13,7 @@ from raftcore.vocabulary.basic_types import Address, Index, Role, ServerId
 from raftcore.vocabulary.events import (
     Acted,
     AnyEvent,
+    Applied,
     Crashed,
     Halted,
     MessageDelivered,
@@ -83,6 +84,17 @@ class Moment:
     def after(self) -> ClusterView:
         """The cluster after all these events."""
         return self.trace.view_after(self.end)
+
+    def repeats(self, server: ServerId, first: Index, last: Index) -> list[Index]:
+        """The entries in this range that the server has skipped, since it knew their commands."""
+        return [
+            event.index
+            for event in self.events
+            if isinstance(event, Applied)
+            and event.repeated
+            and event.server == server
+            and first <= event.index <= last
+        ]
 
     def role_changes(self) -> dict[ServerId, RoleChanged]:
         """Each server's last transition of Figure 4 at this time, whichever action it follows."""

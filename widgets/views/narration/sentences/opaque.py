@@ -15,8 +15,11 @@ def applied(event: events.Committed, context: EventContext) -> Narration:
     name = event.server
     trace = context.moment.trace
     last_applied = trace.view_after(context.moment.first).servers[name].last_applied
-    entries = entries_text(min(last_applied + 1, event.index), event.index)
-    return Narration(f"{name} applies {entries}.", (name,), entry=event.index)
+    first_index = min(last_applied + 1, event.index)
+    repeats = context.moment.repeats(name, first_index, event.index)
+    entries = entries_text(first_index, event.index)
+    step = replication.application_text(entries, event.index - first_index + 1, repeats)
+    return Narration(f"{name} {step}.", (name,), entry=event.index)
 
 
 def term_entered(event: events.RoleChanged, _: EventContext) -> Narration:

@@ -54,10 +54,15 @@ def committed(event: events.Committed, context: EventContext) -> Narration | Non
     if append_event and append_event.entries:
         predicate = f"appends {_appended_text(append_event)}{source}, and learns"
     verb, pronoun = ("is", "it") if event.index == server.commit_index + 1 else ("are", "them")
-    applies_clause = f", and applies {pronoun}" if _applies(event, context) else ""
+    repeats = context.moment.repeats(name, server.commit_index + 1, event.index)
+    applies_clause = ""
+    if _applies(event, context):
+        entry_count = event.index - server.commit_index
+        applies_clause = f", and {application_text(pronoun, entry_count, repeats)}"
+    citation = "§8" if repeats else "§5.3"
     senders = (cause.source,) if cause else ()
     return Narration(
-        f"{name} {predicate} that {entries} {verb} committed{applies_clause}. §5.3",
+        f"{name} {predicate} that {entries} {verb} committed{applies_clause}. {citation}",
         (name, *senders),
         entry=event.index,
     )
@@ -71,20 +76,39 @@ def _leader_commit_text(event: events.Committed, leader: ServerView, context: Ev
     clients = _answered_clients(name, context)
     answers = [f"answers {join_with_and(clients)}"] if clients else []
     entries = entries_text(first_index, last_index)
-    if leader.configuration.all_voters == (name,):
-        return f"{name}, the only voter, {join_with_and([f'commits {entries}', *answers])}. §5.3"
     pronoun = "it" if first_index == last_index else "them"
-    next_steps = [f"applies {pronoun}", *answers] if _applies(event, context) else []
+    repeats = context.moment.repeats(name, first_index, last_index)
+    application = application_text(pronoun, last_index - first_index + 1, repeats)
+    citation = "§8" if repeats else "§5.3"
+    next_steps = [application, *answers] if _applies(event, context) else []
+    if leader.configuration.all_voters == (name,):
+        steps = join_with_and([f"commits {entries}", *(next_steps if repeats else answers)])
+        return f"{name}, the only voter, {steps}. {citation}"
     groups = quorums(leader.configuration, _known_holders(leader, last_index))
     if not (_uses_raft_commit_rule(leader, context) and all(group.is_met for group in groups)):
-        return f"{name} {join_with_and([f'commits {entries}', *next_steps])}. §5.3"
+        return f"{name} {join_with_and([f'commits {entries}', *next_steps])}. {citation}"
     term = leader.current_term
     # Entries of earlier terms are committed only along with one of the leader's own term.
     if leader.log.term_at(first_index) < term and leader.log.term_at(last_index) == term:
         cause = _confirmation_text(groups, f"entry {last_index}")
-        return f"{cause}, from {name}'s own term, so {name} commits {entries}. §5.4.2"
+        outcome = f"{entries} and {application}" if repeats else entries
+        return f"{cause}, from {name}'s own term, so {name} commits {outcome}. §5.4.2"
     steps = join_with_and([f"commits {pronoun}", *next_steps])
-    return f"{_confirmation_text(groups, entries)}, so {name} {steps}. §5.3"
+    return f"{_confirmation_text(groups, entries)}, so {name} {steps}. {citation}"
+
+
+def application_text(entries: str, entry_count: int, repeats: list[Index]) -> str:
+    """What a state machine does with committed entries. It skips repeated commands (§8).
+
+    >>> application_text("it", 1, [5]), application_text("them", 3, [5])
+    ('skips it as a repeat', 'applies them except a repeat')
+    """
+    if not repeats:
+        return f"applies {entries}"
+    if len(repeats) == entry_count:
+        return f"skips {entries} as {'a repeat' if entry_count == 1 else 'repeats'}"
+    exception = "a repeat" if len(repeats) == 1 else f"{len(repeats)} repeats"
+    return f"applies {entries} except {exception}"
 
 
 def _confirmation_text(groups: list[Quorum], entries: str) -> str:

@@ -106,6 +106,14 @@ def test_99_servers_elect_a_leader_and_explain_a_lost_majority():
         Cluster(size=100)
 
 
+def test_the_help_of_create_server_states_the_size_at_which_it_is_refused():
+    (limit,) = map(int, re.findall(r"(\d+)\s+servers", Cluster.create_server.__doc__ or ""))
+    cluster = Cluster(size=limit - 1)
+    cluster.create_server()
+    with pytest.raises(RaftLabError, match=str(limit)):
+        cluster.create_server()
+
+
 @pytest.mark.parametrize(
     "draw",
     [

@@ -4,7 +4,7 @@ from itertools import combinations
 
 import pytest
 from helpers.mentions import Mentions
-from helpers.notebooks import cluster_of, code_cells, experiment, run_cell
+from helpers.notebooks import cluster_of, experiment, run_cell
 from helpers.student import Student, on_any_machine
 
 from raftcore import PRODUCTION, Cluster, Role
@@ -29,7 +29,7 @@ def stores(cluster: Cluster) -> list[str | None]:
 
 def with_production(number: int) -> Cluster:
     """The cluster of this cell with PRODUCTION in place of FIGURE_2."""
-    code = code_cells(LAB)[number - 1]
+    code = experiment(LAB, number)
     assert code.count("FIGURE_2") == 2
     return run_cell(code.replace("FIGURE_2", "PRODUCTION"))
 
@@ -89,7 +89,7 @@ def test_a_leader_that_hears_nobody_blocks_figure_2_but_not_check_quorum():
 
 
 def test_a_leader_that_hears_nobody_blocks_a_plain_cluster_too():
-    cluster = run_cell(code_cells(LAB)[2].replace(", config=FIGURE_2", ""))
+    cluster = run_cell(experiment(LAB, 3).replace(", config=FIGURE_2", ""))
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
     assert cluster.view.pending

@@ -46,6 +46,8 @@ class Obstacle(Flag):
 
     OTHER_RAFT = auto()
     CUSTOM_RULES = auto()
+    # Until a leader has an entry of its own term, it overwrites no follower's extra entries,
+    # refuses membership changes, and needs a no-op to answer a read.
     MISSING_NO_OP = auto()
     FUTURE_FAULTS = auto()
     REGIONS = auto()
@@ -77,12 +79,10 @@ class Obstacle(Flag):
 
 
 # What interferes with a question that reads the state, watches the run, counts a majority, relies
-# on timely messages, expects the leader to stay, or states the election timers. Votes don't
-# depend on what a leader does after its election.
+# on timely messages, expects the leader to stay, or states the election timers.
 STATE = Obstacle.OTHER_RAFT
-RUN = STATE | Obstacle.CUSTOM_RULES | Obstacle.MISSING_NO_OP | Obstacle.FUTURE_FAULTS
+RUN = STATE | Obstacle.CUSTOM_RULES | Obstacle.FUTURE_FAULTS
 QUORUM = RUN | Obstacle.MEMBERSHIP_CHANGE | Obstacle.FAULTY_DISKS
-VOTES = QUORUM & ~Obstacle.MISSING_NO_OP
 TIMELY = (
     RUN
     | Obstacle.TIMEOUTS
@@ -106,7 +106,13 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
     replication.who_knows: RUN,
     replication.fate_of_a_command: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.ONE_VOTER,
     replication.last_write: RUN | Obstacle.WORKLOAD,
-    replication.losers: STEADY | Obstacle.LAST_MESSAGES | Obstacle.CUTS | Obstacle.NON_MEMBERS,
+    replication.losers: (
+        STEADY
+        | Obstacle.LAST_MESSAGES
+        | Obstacle.CUTS
+        | Obstacle.NON_MEMBERS
+        | Obstacle.MISSING_NO_OP
+    ),
     replication.after_old_message: RUN | Obstacle.WORKLOAD,
     failover.next_leader: TIMERS | Obstacle.RACE,
     failover.next_term: TIMERS | Obstacle.RACE,
@@ -119,13 +125,13 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
     ),
     partitions.leaders_after_split: STEADY,
     partitions.command_for_old_leader: STEADY | Obstacle.PARTIAL_CUTS | Obstacle.NON_VOTERS,
-    partitions.removed_entries: STEADY | Obstacle.WORKLOAD,
+    partitions.removed_entries: STEADY | Obstacle.WORKLOAD | Obstacle.MISSING_NO_OP,
     partitions.leader_after_healing: RUN,
     partitions.late_commitment: STEADY | Obstacle.PARTIAL_CUTS | Obstacle.NON_VOTERS,
     partitions.disruption: STEADY,
     partitions.one_way_partition: STEADY,
-    safety.possible_leaders: VOTES | Obstacle.LAST_MESSAGES,
-    safety.voters: VOTES
+    safety.possible_leaders: QUORUM | Obstacle.LAST_MESSAGES,
+    safety.voters: QUORUM
     | Obstacle.LAST_MESSAGES
     | Obstacle.ELECTION
     | Obstacle.NON_VOTERS
@@ -146,6 +152,7 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
     snapshots.empty_log_wins: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.LAST_MESSAGES,
     membership.new_majority: QUORUM,
     membership.one_more_server: QUORUM
+    | Obstacle.MISSING_NO_OP
     | Obstacle.NON_VOTERS
     | Obstacle.CUTS
     | Obstacle.CRASHES
@@ -153,12 +160,12 @@ OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
     membership.completes: TIMELY | Obstacle.CUTS | Obstacle.FAULTY_DISKS,
     membership.new_configuration: STATE,
     membership.removed_leader: RUN,
-    membership.removes_itself: QUORUM,
+    membership.removes_itself: QUORUM | Obstacle.MISSING_NO_OP,
     membership.transfer: TIMELY | Obstacle.SLOW_DISKS,
     clients.stale_read: RUN | Obstacle.LOSS | Obstacle.PAUSES,
     clients.retried_append: RUN,
-    clients.entries_of_reads: RUN | Obstacle.WORKLOAD,
-    clients.slow_clock: RUN | Obstacle.LOSS | Obstacle.PAUSES,
+    clients.entries_of_reads: RUN | Obstacle.WORKLOAD | Obstacle.MISSING_NO_OP,
+    clients.slow_clock: RUN | Obstacle.LOSS | Obstacle.PAUSES | Obstacle.MISSING_NO_OP,
     recorded_runs.latency: (
         STEADY | Obstacle.NOT_PLAIN | Obstacle.CUTS | Obstacle.ONE_VOTER | Obstacle.WORKLOAD
     ),
@@ -255,10 +262,16 @@ def _run_findings(run: Cluster) -> Findings:
     voters = view.configuration.all_voters
     is_scheduled = any(action.at_ms > run.now_ms for action in run.scenario.actions)
     is_changing = any(leader.changes_membership for leader in view.leaders)
+    has_own_entries = view.leader is not None and all(
+        leader.log.term_at(leader.log.last_index) == leader.current_term for leader in view.leaders
+    )
     return {
         Obstacle.OTHER_RAFT: (view.has_nodes, "other Rafts than the built-in one"),
         Obstacle.CUSTOM_RULES: (bool(view.replaced_rules), "custom rules"),
-        Obstacle.MISSING_NO_OP: (not run.config.no_op, "the setting no_op=False"),
+        Obstacle.MISSING_NO_OP: (
+            not run.config.no_op and not has_own_entries,
+            "the setting no_op=False, which leaves a new leader with no entry of its own term",
+        ),
         Obstacle.FUTURE_FAULTS: (
             is_scheduled or view.nemesis is not None,
             "a nemesis or scheduled actions",

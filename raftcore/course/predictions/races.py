@@ -40,6 +40,7 @@ FREE_SETTINGS = {
     "max_entries_per_message",
     "max_bytes_per_message",
     "max_messages_in_flight",
+    "no_op",
     "pre_vote",
     "check_quorum",
     "leader_guard",

@@ -3,13 +3,22 @@
 import re
 from collections.abc import Callable
 from contextlib import suppress
+from itertools import product
+from random import Random
 
 import pytest
 from helpers.mentions import Mentions
 
 from raftcore import PRODUCTION, Cluster, ControlError
+from raftcore.checks.linearizability import check
 from raftcore.course.predictions import QUESTIONS, Prediction
 from raftcore.course.predictions.answers import Answer
+from raftcore.course.predictions.bank.clients import (
+    READ_MODE_TEXTS,
+    contradiction_text,
+    random_history,
+)
+from raftcore.course.predictions.situations import running
 
 TEXTS = {question.answer.__name__: text for text, question in QUESTIONS.items()}
 
@@ -219,3 +228,60 @@ def test_the_question_about_healing_says_when_the_network_heals():
     cluster, leader = written(5, 44)
     cluster.partition([leader, cluster.followers[0]])
     assert "heals now" in ask("disruption", cluster).facts
+
+
+@pytest.mark.parametrize("is_first_cut_off", [False, True])
+@pytest.mark.parametrize("seed", range(1, 4))
+def test_an_outage_is_explained_by_the_timer_of_the_winner(seed: int, is_first_cut_off: bool):
+    cluster = leader_crashed(5, seed)
+    cluster.run_for(25)
+    first, second, third, fourth = running(cluster.view)
+    timers = {first: 100, second: 140, third: 250, fourth: 290}
+    cluster.set_timers(timers)
+    if is_first_cut_off:
+        cluster.isolate(first)
+    winner = second if is_first_cut_off else first
+    answer = ask("outage", cluster)
+    vote_ms = answer.right - timers[winner]
+    assert answer.reason == Mentions(f"{timers[winner]} ms … {winner} … {vote_ms} ms")
+
+
+def test_the_question_about_an_old_leaders_command_needs_no_picture():
+    cluster, leader = written(5, 7)
+    follower = cluster.followers[0]
+    cluster.partition([leader, follower])
+    prediction = Prediction(TEXTS["command_for_old_leader"], cluster)
+    assert prediction.question.in_words
+    assert prediction.answer.facts == Mentions(f"5 voters … {leader} … {follower}")
+    assert "commit" not in prediction.answer.facts
+
+
+@pytest.mark.parametrize("seed", range(1, 7))
+@pytest.mark.parametrize("name", ["stale_read", "entries_of_reads"])
+def test_a_question_about_reads_names_the_mode_and_explains_it_only_afterwards(
+    name: str, seed: int
+):
+    prediction = Prediction(TEXTS[name], seed=seed)
+    mode = prediction.cluster.config.reads
+    assert mode.name in prediction.answer.facts
+    assert READ_MODE_TEXTS[mode] not in prediction.answer.facts
+    assert READ_MODE_TEXTS[mode] in prediction.answer.reason
+
+
+def test_a_history_that_is_not_linearizable_is_explained_by_the_order_of_its_operations():
+    for seed in range(300):
+        operations = random_history(Random(seed))
+        if check(operations):
+            continue
+        text = contradiction_text(operations)
+        by_client = {operation.client: operation for operation in operations}
+        named = [by_client[client] for client in re.findall(r"C\d", text)]
+        if "Both writes" in text:
+            writes = [operation for operation in operations if "SET" in str(operation)]
+            pairs = list(product(writes, named))
+            assert named[0].value != named[1].value, text
+        else:
+            pairs = list(zip(named[::2], named[1::2], strict=True))
+        assert pairs, text
+        assert all(earlier.ended < later.began for earlier, later in pairs), text
+    assert Prediction(TEXTS["linearizable"], seed=5).answer.reason == Mentions("writes … C5 … C4")

@@ -4,13 +4,14 @@ from collections.abc import Sequence
 from math import comb
 
 from raftcore._support.natural_order import sorted_naturally
-from raftcore.explain.connectivity import has_poor_links
+from raftcore.explain.connectivity import has_poor_links, possible_followers
 from raftcore.explain.diagnosis import Diagnosis, Outlook, Repair
 from raftcore.explain.obstacles import Kind
 from raftcore.explain.queues import queue_advice
 from raftcore.explain.short_timers import timer_advice
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import join_with_and
 
 
@@ -45,7 +46,25 @@ def delay_advice(view: ClusterView, diagnosis: Diagnosis) -> str:
         sentences.append("The wait would be shorter with a higher bandwidth_mbps.")
     if Kind.REGION_TIMING in obstacles:
         sentences.append(timer_advice(view.config))
+    if _is_majority_too_slow(view, diagnosis):
+        sentences.append(
+            "With check_quorum, a leader steps down if no majority answers it within an election "
+            "timeout, and such a sync takes longer."
+        )
     return " ".join(sentences)
+
+
+def _is_majority_too_slow(view: ClusterView, diagnosis: Diagnosis) -> bool:
+    """Whether the leader needs a follower that syncs for longer than check-quorum waits."""
+    has_leader = diagnosis.outlook is Outlook.PROGRESS and diagnosis.leaders
+    if not has_leader or not view.config.check_quorum or not is_plain_raft(view):
+        return False
+    leader = view.servers[diagnosis.leaders[0]]
+    disks = [obstacle for obstacle in diagnosis.obstacles if obstacle.kind is Kind.SLOW_DISK]
+    longest_wait_ms = view.config.election_timeout_ms[1]
+    slow_names = {disk.address for disk in disks if disk.amount > longest_wait_ms} - {leader.id}
+    prompt_names = set(possible_followers(view, leader)) - slow_names
+    return bool(slow_names) and not is_quorum(leader.configuration, prompt_names)
 
 
 def repairs_text(view: ClusterView, repairs: Sequence[Repair]) -> str:

@@ -250,7 +250,13 @@ def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
     operation = view.pending.get(request.client_id)
     if operation is None:
         return view
-    operation = replace(operation, request_num=request.sequence_num, awaited=event.target)
+    operation = replace(
+        operation,
+        request=event,
+        request_event=None,
+        awaited=event.target,
+        retry_at_ms=event.at_ms + view.config.client_retry_ms,
+    )
     return replace(view, pending=view.pending.set(request.client_id, operation))
 
 
@@ -314,7 +320,32 @@ def _pending_after(
     if latest is event and type(event) is ev.MessageDelivered and event.source == awaited:
         awaited = None
     operation = replace(operation, latest=latest, mode=mode, unanswered=unanswered, awaited=awaited)
+    if message.sequence_num == operation.request_num:
+        operation = _with_request_event(view, operation, event)
     return view.pending.set(message.client_id, operation)
+
+
+def _with_request_event(
+    view: ClusterView, operation: OperationView, event: ev.MessageDelivered | ev.MessageDropped
+) -> OperationView:
+    """Follow the latest request and the client's timer. Earlier attempts have the same number."""
+    request = operation.request
+    assert request
+    reply = event.message
+    has_arrived = type(event) is ev.MessageDelivered
+    if type(reply) is not ClientReply:
+        is_latest = event.id == request.id or (has_arrived and event.target == request.target)
+        return replace(operation, request_event=event) if is_latest else operation
+    if has_arrived and (reply.is_answer or reply.is_unknown):
+        return replace(operation, request_event=event, retry_at_ms=None)
+    if event.source != request.target:
+        return operation
+    if not has_arrived:
+        return replace(operation, request_event=event)
+    # If a client does not follow a redirect at once, the trace does not show how long it waits.
+    is_wait_known = reply.leader_id is None and operation.retry_at_ms is not None
+    retry_at_ms = event.at_ms + view.config.heartbeat_ms if is_wait_known else None
+    return replace(operation, request_event=event, retry_at_ms=retry_at_ms)
 
 
 def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> ClusterView:
@@ -440,7 +471,10 @@ def _queued(view: ClusterView, event: ev.Queued) -> ClusterView:
 def _invoked(view: ClusterView, event: ev.Invoked) -> ClusterView:
     if event.client not in view.first_command_ms:
         view = replace(view, first_command_ms=view.first_command_ms.set(event.client, event.at_ms))
-    operation = OperationView(event.client, event.sequence_num, event.command, event.at_ms)
+    give_up_at_ms = event.at_ms + view.config.client_limit_ms
+    operation = OperationView(
+        event.client, event.sequence_num, event.command, event.at_ms, give_up_at_ms=give_up_at_ms
+    )
     return replace(view, at_ms=event.at_ms, pending=view.pending.set(event.client, operation))
 
 

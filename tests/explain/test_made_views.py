@@ -297,9 +297,15 @@ def asked(
     view: ClusterView,
     mode: ReadMode | None = None,
     latest: MessageDelivered | MessageDropped | None = None,
+    target: str = "S1",
 ) -> str:
     command = Get("x") if mode else Set("x", "1")
-    operation = OperationView("C1", 1, command, 900.0, latest, mode, request_num=-1)
+    request = sent(ClientRequest("C1", 1, command), 3, "C1", target)
+    request = view.messages.get(3, request)
+    event = latest or MessageDelivered(950.0, 3, "C1", target, request.message)
+    operation = OperationView(
+        "C1", 1, command, 900.0, mode=mode, request=request, request_event=event, retry_at_ms=1_200
+    )
     return why_pending(
         cluster_view(
             *view.servers.values(),
@@ -332,27 +338,31 @@ def test_refusal_tells_whom_to_ask(
         messages=Map({7: refusal}),
         held_ms=Map(held),
     )
-    assert asked(view) == Mentions(f"S2 refused (not … leader … reply … C1 to {told} … §8")
+    assert asked(view, target="S2") == Mentions(
+        f"S2 refused (not … leader … reply … C1 to {told} … §8"
+    )
 
 
 COMMAND = Entry(1, Set("x", "1"), "C1", 1)
 
 
-def test_command_in_the_logs_of_two_leaders_waits_for_the_later_one() -> None:
+def test_only_the_leader_that_appended_a_command_works_on_it() -> None:
     both = leader(), leader("S3", term=2)
     logs = [other.log.append((COMMAND, no_op(1))) for other in both]
     old, new = (
         replace(other, log=log, commit_index=1) for other, log in zip(both, logs, strict=True)
     )
-    assert asked(cluster_view(old, follower("S2"), new)) == Mentions("S3 … index 2")
+    assert asked(cluster_view(old, follower("S2"), new), target="S3") == Mentions(
+        "S3 … received … S1 … earlier request … index 2"
+    )
     behind = replace(new, log=new.log.truncate(1).append((no_op(2),)))
     sentence = asked(cluster_view(old, follower("S2"), behind))
     assert sentence == Mentions("S1 … index 2 … S1 commits entry 2")
 
 
 def test_request_for_a_session_is_named() -> None:
-    request = sent(ClientRequest("C1", -1, OpenSession()), 7, "C1", "S1")
-    view = cluster_view(leader(), follower("S2", 1), follower("S3", 1), messages=Map({7: request}))
+    request = sent(ClientRequest("C1", -1, OpenSession()), 3, "C1", "S1")
+    view = cluster_view(leader(), follower("S2", 1), follower("S3", 1), messages=Map({3: request}))
     assert asked(view) == Mentions("request … session … S1 … flight … 20 ms … §8")
 
 
@@ -360,7 +370,7 @@ def test_read_waits_for_a_majority_that_can_answer() -> None:
     reading = leader(reads=Map({("C1", 1): ReadStarted(950.0, "S1", "C1", 1, 1, 3)}))
     assert asked(
         cluster_view(reading, follower("S2", 1), follower("S3", 1)), ReadMode.READ_INDEX
-    ) == Mentions("S1 … read … majority … answered … heartbeat round 3 … leader … Thesis 6.4")
+    ) == Mentions("S1 … read … majority … answered … heartbeat round 3 … leader … thesis 6.4")
 
 
 def test_client_will_find_the_leader_paused() -> None:
@@ -370,7 +380,7 @@ def test_client_will_find_the_leader_paused() -> None:
     view = cluster_view(
         leader(commit_index=1, paused=True), follower("S2", 1), follower("S3", 1), last_elected="S1"
     )
-    assert asked(view, latest=dropped) == Mentions("S1 … paused … C1 … elected … §8")
+    assert asked(view, latest=dropped) == Mentions("S1 … paused … S3 … dropped … C1 … again … §8")
 
 
 def test_waiting_clients_are_named(subtests: pytest.Subtests) -> None:
@@ -387,10 +397,12 @@ def test_read_waits_for_the_first_entry_of_a_term() -> None:
     view = cluster_view(
         leader(term=2, commit_index=1), follower("S2", 1, term=2), follower("S3", 1, term=2)
     )
-    assert asked(view, ReadMode.LEASE) == Mentions("own term 2 … no such entry … Thesis 6.4")
+    assert asked(view, ReadMode.LEASE) == Mentions("own term 2 … no such entry … thesis 6.4")
     other = leader("S3", terms=(1, 1), term=2, commit_index=1)
     assert asked(
-        cluster_view(follower("S1", 1, 1, term=2), follower("S2", 1, term=2), other), ReadMode.LEASE
+        cluster_view(follower("S1", 1, 1, term=2), follower("S2", 1, term=2), other),
+        ReadMode.LEASE,
+        target="S3",
     ) == Mentions("own term 2 … no such entry")
 
 

@@ -212,12 +212,10 @@ def test_a_request_to_a_crashed_server() -> None:
     cluster = led_by_s1(3)
     cluster.crash("S3")
     cluster.submit("SET x 1", through="S3")
-    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S3 … crashed … C1 … another"
-    )
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S3 … crashed … C1 … again")
     cluster.run_for(100)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "request … S3 … dropped … C1 … S1 leads … §8"
+        "request … S3 … dropped … S1 leads … C1 … again … §8"
     )
 
 
@@ -256,7 +254,7 @@ def test_a_read_waits_for_a_majority() -> None:
     cluster.partition(["S1", "S2"])
     ask_s1(cluster, "GET x", wait_ms=40)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … cut off … S3, S4 and S5 … read … majority confirms … thesis 6.4"
+        "S1 … cut off … S3, S4 and S5 … reads … majority confirms … thesis 6.4"
     )
 
 
@@ -300,11 +298,11 @@ def test_a_client_retries_after_a_refusal() -> None:
     )
     cluster.run_for(10)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 refuses … transfer … S2 … cut link … Thesis 3.10"
+        "S1 refuses … transfers … S2 … cut link … thesis 3.10"
     )
     cluster.transfer_leadership("S1")
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "C1 … refused … S1 … transferred … waits … retry … Thesis 3.10"
+        "C1 … refused … S1 … transferred … C1 … again"
     )
     cluster.run_for(50)
     assert "The request to S" in why_pending(cluster.view, waiting(cluster.view))
@@ -315,7 +313,7 @@ def test_a_paused_leader_does_not_answer() -> None:
     cluster.pause("S1")
     ask_s1(cluster)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … paused … C1 … elected … §8"
+        "S1 … received … paused … C1 … again … elect … §8"
     )
     cluster.resume("S1")
     cluster.run_for(100)
@@ -328,7 +326,7 @@ def test_a_paused_leader_does_not_answer_a_read() -> None:
     run_until_view(cluster, lambda view: bool(view.servers["S1"].reads))
     cluster.pause("S1")
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … paused … C1 … elected … §8"
+        "S1 … received … paused … C1 … again … elect … §8"
     )
 
 
@@ -364,11 +362,11 @@ def test_a_stale_read_needs_no_leader() -> None:
     cluster.run_for(50)
     lost = "S3's … dropped … cut … C1"
     cluster.crash("S1")
-    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(f"{lost} … timeout. §8")
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(f"{lost} … again … §8")
     cluster.time_out("S2")
     cluster.run_until(lambda cluster: cluster.leader == "S2")
     assert cluster.view.servers["S2"].commit_index == 1, "it has committed nothing of its own term"
-    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(f"{lost} … S2 leads … §8")
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(f"{lost} … again … §8")
 
 
 def test_a_completed_operation_is_not_pending() -> None:

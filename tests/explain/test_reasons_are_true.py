@@ -226,6 +226,11 @@ def check_rare_waits(findings: Findings) -> None:
         cluster.restart(down)
         cluster.run_until_converged()
         findings.ask_about_entry(cluster, index, leader)
+    with findings.run(3, 0, Config()) as (cluster, leader):
+        cluster.crash(leader)
+        cluster.submit("GET x", through=cluster.run_until_elected())
+        for _ in range(6):
+            findings.watch(cluster, 5)
     with findings.run(5, 0, Config()) as (cluster, leader):
         cluster.partition(["S1", "S2"], ["S3", "S4"], ["S5"])
         findings.watch(cluster, 100)

@@ -227,17 +227,14 @@ STATEMENTS: dict[str, Check] = {
         t.has_role(s, LEADER, term) and t.can_commit() == (can == "can")
     ),
     "is transferring its leadership to <S>": lambda t, s: t.me.leader_state.transfer.target == s,
-    "<S> refuses commands while it tries to transfer its leadership to <S>": (
+    "<S> refuses commands while it transfers its leadership to <S>": (
         lambda t, s, target: t.state[s].leader_state.transfer.target == target
     ),
     "<SS> started a later term, which made <S>, the last leader, step down": lambda t, ss, s: (
         s not in names(ss) and not (s in t.alive and t.state[s].role is LEADER)
     ),
-    "; <S> leads(?! term)": lambda t, s: t.about(s) and t.world.leader == s,
     "<S> still believes that it leads": lambda t, s: t.about(s) and t.me.role is LEADER,
-    "but (?:can't commit|has lost its majority|needs a majority|must not answer)": lambda t: (
-        not t.can_commit()
-    ),
+    "but (?:can't commit|reads must wait)": lambda t: not t.can_commit(),
     "it is cut off from <SS>": lambda t, ss: t.are_cut([t.me.id], names(ss)),
     "<SS>, which <has> not timed out": lambda t, ss: names(ss) <= t.followers(),
     # ---- obstacles and remedies
@@ -256,9 +253,9 @@ STATEMENTS: dict[str, Check] = {
     ),
     "<N> of <N> <is> not a majority": lambda _t, some, total: 2 * some <= total,
     "The remaining <OF>": lambda t, of: t.for_some_server(lambda: pairs(of) == t.tally(t.running)),
-    "no leader can get a majority|only a leader with a majority can": Truth.nobody_can_win,
+    "no leader can get a majority|Only a leader with a majority can": Truth.nobody_can_win,
     "A majority is connected": lambda t: not t.nobody_can_win(),
-    "keeps retrying until a leader": lambda t: (
+    "No leader can answer now": lambda t: (
         not any(t.each(t.running, lambda: t.me.role is LEADER and t.can_commit()))
     ),
     "<C> reaches no server that can win": lambda t, c: (
@@ -266,7 +263,7 @@ STATEMENTS: dict[str, Check] = {
             t.each(t.running, lambda: t.can_win() and all(link.up for link in t.links(c, t.me.id)))
         )
     ),
-    "heal the network|After Heal": lambda t: (
+    "heal the network": lambda t: (
         not all(
             t.carries(a, s) and t.carries(s, a)
             for a in (*t.servers, *t.world.clients)
@@ -329,9 +326,6 @@ STATEMENTS: dict[str, Check] = {
     ),
     "<S>, the leader of term <N>": lambda t, s, term: t.has_role(s, LEADER, term),
     "The command has taken effect": lambda t: any(map(t.has_applied, t.servers)),
-    "<C> has asked <S>, which still": lambda t, c, s: (
-        s in t.world.clients[c]._tried_servers and t.about(s) and t.me.role is LEADER
-    ),
     "Entry <N> is committed, and <S> knows": lambda t, index, s: t.state[s].commit_index >= index,
     "<S> commits entry <N> once": lambda t, s, index: (
         t.about(s, index) and t.me.commit_index < index
@@ -352,12 +346,19 @@ STATEMENTS: dict[str, Check] = {
     "once it knows that <OF>": Truth.needs,
     # a paused server learns of its own sync only when it resumes
     "confirmation from <SS>": lambda t, ss: names(ss) ^ t.confirmed() <= {t.me.id} - t.running,
-    "<S> will answer the read": lambda t, s: t.about(s) and t.me.role is LEADER,
-    "<S> has the [^.]* in its log at index <N>": lambda t, s, index: (
-        t.state[s].commit_index < index <= t.state[s].log.last_index
+    "<S> has received (?:an earlier request|the request(?: for a session)?)(?=\\.)": lambda t, s: (
+        t.about(s) and t.me.role is LEADER and s in t.world.clients[t.client]._tried_servers
     ),
-    "<S> can't answer reads until .*? own term <N>": lambda t, s, term: (
-        t.has_role(s, LEADER, term) and t.me.log.term_at(t.me.commit_index) < term
+    "It can't answer the read until": lambda t: t.me.leader_state.reads,
+    "It has the [^.]* in its log at index <N>": lambda t, index: (
+        t.me.commit_index < index and t.me.log.term_at(index) == t.me.current_term
+    ),
+    "It has inherited entry <N>": lambda t, index: t.me.log.term_at(index) < t.me.current_term,
+    "It can't answer reads until .*? own term <N>": lambda t, term: (
+        t.me.log.term_at(t.me.commit_index) < term == t.me.current_term
+    ),
+    "<C> (?:tries again|gives up) at <N>": lambda t, c, ms: (
+        round(t.world.clients[c]._deadline_ms) == ms
     ),
     "The request (for a session |)to <S> is in flight and due at <N>": lambda t, session, s, ms: (
         t.is_due(t.client, s, ms) and bool(session) == (t.request.sequence_num < 0)
@@ -372,9 +373,11 @@ STATEMENTS: dict[str, Check] = {
             for sent in t.flights(s, c)
         )
     ),
-    r"The request to <S> was dropped \((.*?)\)": lambda t, s, why: t.was_dropped(t.client, s, why),
-    r"<S>'s answer was dropped \((.*?)\)": lambda t, s, why: t.was_dropped(s, t.client, why),
-    "<S> has received the request, but ([^.]*)": lambda t, s, why: (
+    r"The request (?:for a session )?to <S> was dropped \((.*?)\)": lambda t, s, why: t.was_dropped(
+        t.client, s, why
+    ),
+    r"<S>'s reply was dropped \((.*?)\)": lambda t, s, why: t.was_dropped(s, t.client, why),
+    "<S> has received the request(?: for a session)?, but ([^.]*)": lambda t, s, why: (
         s in t.world.clients[t.client]._tried_servers
         and not t.flights(s, t.client)
         and {
@@ -382,10 +385,10 @@ STATEMENTS: dict[str, Check] = {
             "has halted after a disk error": s not in t.alive,
             "is paused": s in t.alive - t.running,
             "is waiting for its disk": t.is_syncing(s),
+            "is not the leader": t.state[s].role is not LEADER,
             "has not answered": s in t.running,
         }[why]
     ),
-    "<S> has applied it": Truth.has_applied,
     "<C> was refused": lambda t, c: (
         t.world.clients[c]._current_operation and not any(t.flights(c, s) for s in t.servers)
     ),
@@ -465,7 +468,7 @@ PREDICATES: dict[str, Check] = {
 GENERAL_STATEMENTS = (
     r"(?:(?:§|[Tt]hesis |Figure )[\d.]+(?:, )?)+",
     r"Raft retries requests that get no reply\.",
-    r"<C> tries the next server after a timeout\.",
+    r"With check_quorum, a leader steps down if no majority answers it .*",
     r"<S> must delete it if that leader's entries reach it\.",
     r"Crash a removed server, or turn on pre_vote\.",
     r"<S> may lack committed entries\.",

@@ -16,6 +16,7 @@ from raftcore.explain.connectivity import (
     in_time_suffix,
     join_clauses,
     majority_needed,
+    names_text,
     why_stopped,
 )
 from raftcore.explain.diagnosis import (
@@ -49,6 +50,10 @@ _PREDICATES = {
         "is outside the configuration, but can still start elections, which depose the leader"
     ),
     Kind.LATER_TERM: "started a later term, which made {peer}, the last leader, step down",
+    Kind.TRANSFER: "started a later term while {peer} was transferring its leadership to it",
+    Kind.DEAF_CANDIDATE: (
+        "can send but not receive, and so started a later term, and will depose the next leader too"
+    ),
     Kind.DISCONNECTED_CANDIDATE: (
         "can't hear {peer}, the last leader, and so started a later term, which makes a leader "
         "step down"
@@ -154,7 +159,7 @@ def _faults_text(view: ClusterView, diagnosis: Diagnosis) -> str:
 def _minority_clause(view: ClusterView, side: Sequence[Address]) -> str:
     servers = [name for name in side if name in view.servers]
     if clients := [name for name in side if name not in servers]:
-        return f"The partition leaves {join_with_and(clients)} with only {join_with_and(servers)}"
+        return f"The partition leaves {names_text(clients)} with only {names_text(servers)}"
     return clause(servers, "is cut off from the other servers")
 
 
@@ -179,11 +184,11 @@ def _link_clauses(view: ClusterView, links: list[Obstacle]) -> list[str]:
     groups = groups_between(ends, links)
     cuts = [link for link in links if is_cut_both_ways(view, link)]
     if len(groups) == len(ends) > 2 and cuts == links:
-        return [f"{join_with_and(ends)} are cut off from each other"]
+        return [f"{names_text(ends)} are cut off from each other"]
     if len(groups) > 2:
         problems = join_with_and(sorted({link_problem_of(view, link) for link in links}))
-        sides = ends if len(groups) == len(ends) else [f"({' '.join(group)})" for group in groups]
-        return [f"{join_with_and(sides)} are separated by {problems} links"]
+        sides = ends if len(groups) == len(ends) else [f"({names_text(side)})" for side in groups]
+        return [f"{names_text(sides)} are separated by {problems} links"]
     clauses = [_cuts_text(cuts)] if cuts else []
     # One-way cuts are named from their senders, so that those to one server share a clause.
     other_links = [_from_sender(view, link) for link in links if link not in cuts]
@@ -203,7 +208,7 @@ def _cuts_text(cuts: Sequence[Obstacle]) -> str:
     while pairs:
         [(subject, _)] = Counter(end for pair in pairs for end in pair).most_common(1)
         peers = {end for pair in pairs if subject in pair for end in pair} - {subject}
-        predicates[subject] = f"is cut off from {join_with_and(sorted_naturally(peers))}"
+        predicates[subject] = f"is cut off from {names_text(peers)}"
         pairs = [pair for pair in pairs if subject not in pair]
     return clauses_by_server(predicates, predicates.__getitem__)
 

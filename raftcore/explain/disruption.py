@@ -1,7 +1,7 @@
 """Finds servers whose elections depose the leaders of the cluster (thesis 4.2.3)."""
 
 from raftcore.explain.connectivity import has_enough_support, is_running, reachable_voters
-from raftcore.explain.eligible_leaders import has_disruptive_server
+from raftcore.explain.eligible_leaders import has_disruptive_server, is_healthy
 from raftcore.explain.obstacles import Kind, Obstacle
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
@@ -35,14 +35,29 @@ def disconnected_candidates(view: ClusterView) -> list[Obstacle]:
         is_rival = server.role is CANDIDATE and server.current_term > view.last_elected_term
         is_heard = any((server.id, name) not in view.cut_ms for name in listeners)
         if is_rival and is_heard and (leader.id, server.id) in view.cut_ms:
-            obstacles.append(Obstacle(Kind.DISCONNECTED_CANDIDATE, server.id, leader.id))
+            kind = Kind.DEAF_CANDIDATE if _is_deaf(view, server) else Kind.DISCONNECTED_CANDIDATE
+            obstacles.append(Obstacle(kind, server.id, leader.id))
     return obstacles
+
+
+def _is_deaf(view: ClusterView, server: ServerView) -> bool:
+    """Whether a candidate hears no server but reaches all, and nothing ends its elections."""
+    if view.config.pre_vote or view.replaced_rules or not is_healthy(server, view.config):
+        return False
+    peers = [name for name in server.configuration.all_voters if name != server.id]
+    hears_nobody = all((peer, server.id) in view.cut_ms for peer in peers)
+    return hears_nobody and all((server.id, peer) not in view.cut_ms for peer in peers)
 
 
 def deposing_servers(view: ClusterView) -> list[Obstacle]:
     """The members whose later term has deposed the last leader."""
     names = [name for name in view.deposed_by if name in view.configuration.members]
-    return [Obstacle(Kind.LATER_TERM, name, view.last_elected or "") for name in names]
+    if not names or view.last_elected is None:
+        return []
+    leader = view.servers[view.last_elected]
+    if leader.transfer and leader.transfer.target in names:
+        return [Obstacle(Kind.TRANSFER, leader.transfer.target, leader.id)]
+    return [Obstacle(Kind.LATER_TERM, name, leader.id) for name in names]
 
 
 def _disrupts(view: ClusterView, server: ServerView) -> bool:

@@ -32,7 +32,7 @@ class Fate(StrEnum):
             safe once a quorum has saved it during the entry's own term, and so are the entries
             before it (thesis, appendix B). It is also safe if the run started with logs that let
             no server win without it.
-        OPEN: It is not safe, but a server that has it could still win an election.
+        OPEN: It is not known to be safe, but a server that has it could still win an election.
         WILL_BE_OVERWRITTEN: It conflicts with a safe entry, so it will never be committed.
         SKIPPED: It is committed, but was not carried out: its session had already seen that command
             or a later one (thesis 6.3).
@@ -208,7 +208,7 @@ def may_have_lost(server: ServerView, index: Index) -> bool:
 
 
 def open_note(view: ClusterView, index: Index, term: Term) -> str:
-    """Why an open entry is not safe, in a few words."""
+    """Why an entry is open, in a few words."""
     if rival := _strongest_rival(view, index, term):
         if _is_new_leader(view, rival, term):
             return f"not safe, leader {rival.id} lacks it"
@@ -242,8 +242,9 @@ def _safe_texts(view: ClusterView, holder: ServerView, index: Index, fate: Fate)
 
 def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
     term = holder.log.term_at(index)
-    opening = f"{holder.id}'s entry {index} is not safe yet"
     rival = _strongest_rival(view, index, term)
+    # Without a rival, every later leader may be bound to have the entry already.
+    opening = f"{holder.id}'s entry {index} is not {'safe' if rival else 'committed'} yet"
     if may_have_lost(holder, index):
         # the view does not say whether the power failed or only the process ended
         reasons = ["it was not synced, so a power failure may have erased it", "it was not synced"]
@@ -254,7 +255,7 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
     else:
         condition = _winning_condition(view, rival)
         reasons = [
-            f"{rival.id} lacks it, and would overwrite it {condition}",
+            f"{rival.id} lacks it, and could overwrite it {condition}",
             f"{rival.id} could overwrite it {condition}",
             f"{rival.id} lacks it",
         ]

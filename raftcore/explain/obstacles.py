@@ -53,7 +53,9 @@ class Kind(Enum):
     DATA_QUEUE = auto()  # a send queue that heartbeats overtake
     REMOVED_CANDIDATE = auto()
     DISCONNECTED_CANDIDATE = auto()
+    DEAF_CANDIDATE = auto()
     LATER_TERM = auto()
+    TRANSFER = auto()
     ELECTION_TIMING = auto()
     REGION_TIMING = auto()
 

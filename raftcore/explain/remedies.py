@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from math import comb
 
 from raftcore._support.natural_order import sorted_naturally
-from raftcore.explain.connectivity import has_poor_links, possible_followers
+from raftcore.explain.connectivity import has_poor_links, names_text, possible_followers
 from raftcore.explain.diagnosis import Diagnosis, Outlook, Repair
 from raftcore.explain.obstacles import Kind
 from raftcore.explain.queues import queue_advice
@@ -12,7 +12,6 @@ from raftcore.explain.short_timers import timer_advice
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.quorum import is_quorum
-from raftcore.vocabulary.wording import join_with_and
 
 
 def is_plain_raft(view: ClusterView) -> bool:
@@ -25,13 +24,13 @@ def remedy_text(view: ClusterView, diagnosis: Diagnosis) -> str:
     if not diagnosis.repairs:
         return delay_advice(view, diagnosis)
     repairs = repairs_text(view, diagnosis.repairs)
-    if not is_plain_raft(view):
-        return f"To remove this obstacle, {repairs}."
     # Otherwise, another leader may be elected that is within reach.
     is_lasting = diagnosis.outlook is Outlook.NO_MAJORITY or diagnosis.minority
-    if is_lasting and not view.nemesis and not has_poor_links(view, view.servers.values()):
+    has_one_way_cut = any((target, source) not in view.cut_ms for source, target in view.cut_ms)
+    may_change = view.nemesis or has_one_way_cut or has_poor_links(view, view.servers.values())
+    if is_lasting and not may_change and is_plain_raft(view):
         return f"Waiting won't help: {repairs}."
-    return f"To end the wait, {repairs}."
+    return f"To remove this obstacle, {repairs}."
 
 
 def delay_advice(view: ClusterView, diagnosis: Diagnosis) -> str:
@@ -87,11 +86,11 @@ def _restarts_text(view: ClusterView, restarts: list[tuple[ServerId, ...]]) -> s
     is_free_choice = count < len(names) and len(restarts) == comb(len(names), count)
     if is_free_choice and not _halted_count(view, names):
         verbs = " or ".join(sorted({_start_verb(view.servers[name]) for name in names}))
-        return f"{verbs} {'one' if count == 1 else count} of {join_with_and(names)}"
+        return f"{verbs} {'one' if count == 1 else count} of {names_text(names)}"
     names_by_verb: dict[str, list[ServerId]] = {}
     for name in min(restarts, key=lambda servers: _halted_count(view, servers)):
         names_by_verb.setdefault(_start_verb(view.servers[name]), []).append(name)
-    return " and ".join(f"{verb} {join_with_and(names)}" for verb, names in names_by_verb.items())
+    return " and ".join(f"{verb} {names_text(names)}" for verb, names in names_by_verb.items())
 
 
 def _halted_count(view: ClusterView, names: Sequence[ServerId]) -> int:

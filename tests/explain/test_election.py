@@ -285,3 +285,17 @@ def test_a_server_that_cannot_receive_is_named_when_it_has_deposed_the_leader(si
     run_until_view(cluster, lambda view: not view.leaders)
     cluster.run_for(40)
     assert why_no_leader(cluster.view) == Mentions("S2 can't hear S1 … later term … step down")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("stop", ["crash", "isolate"])
+@pytest.mark.parametrize("count", [1, 20, 30])
+def test_an_answer_about_51_servers_names_only_a_few(stop: str, count: int) -> None:
+    cluster = Cluster(size=51, seed=1, checks=False)
+    leader = cluster.run_until_converged()
+    for name in [leader, *cluster.followers][:count]:
+        getattr(cluster, stop)(name)
+    for _ in range(10):
+        cluster.run_for(25)
+        answer = why_no_leader(cluster.view)
+        assert sum(name in answer.replace(",", "").split() for name in cluster.server_ids) <= 25

@@ -166,7 +166,7 @@ def test_why_says_that_a_committed_entry_survives_its_leader() -> None:
     view = leader_crashed_after_commit().view
     assert entry_fate(view, "S2", 2) is Fate.COMMITTED
     assert why_not_committed(view, 2, "S2") == Mentions(
-        "Entry 2 is committed … next leader will restore … §5.4.1"
+        "Entry 2 is committed … no running server knows … §5.4.1"
     )
 
 

@@ -215,7 +215,7 @@ def append(index: int, number: int) -> MessageSent:
     "messages, held, why",
     [
         ([append(1, 7)], [7], "has not stored it, since message 7 is held"),
-        ([append(1, 7), append(1, 8)], [7], "is about to receive it"),
+        ([append(1, 7), append(1, 8)], [7], "has not received it yet"),
         ([append(2, 7)], [], "has not stored it"),
         ([sent(AppendEntriesReply(1, "S1", False, 1), 7, "S1", "S2")], [], "has not stored it"),
     ],

@@ -131,3 +131,20 @@ def test_a_reply_from_an_earlier_term_confirms_nothing():
     assert cluster.leader == "S1"
     assert replies()
     assert not replies_to(cluster.view, cluster.view.servers["S1"])
+
+
+def test_a_transfer_that_has_deposed_the_leader_is_named():
+    cluster, leader = led(3, 1)
+    target = cluster.followers[0]
+    cluster.transfer_leadership(target)
+    cluster.run_until(lambda: cluster.servers[leader].role != "leader")
+    assert why_no_leader(cluster.view) == Mentions(f"{target} … {leader} … transferring")
+
+
+def test_a_follower_that_cannot_receive_is_said_to_depose_the_next_leader_too():
+    cluster, leader = led(3, 1)
+    deaf, other = cluster.followers
+    for sender in (leader, other):
+        cluster.set_link(sender, deaf, up=False)
+    cluster.run_until(lambda: cluster.servers[leader].role != "leader")
+    assert why_no_leader(cluster.view) == Mentions(f"{deaf} … not receive … next leader")

@@ -5,11 +5,18 @@ For a longer search, set REASON_RUNS to the number of runs.
 
 import os
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from random import Random
 
 import pytest
+from helpers.random_faults import (
+    act_at_random,
+    possible_actions,
+    repair,
+    restart_during_own_removal,
+    resume_with_a_request,
+)
 from helpers.reason_claims import CLAIMS, Truth, parts_agree, unchecked_sentences, verdicts
 from helpers.run_history import RunHistory
 
@@ -59,7 +66,6 @@ class Findings:
     def watch(self, cluster: Cluster, duration_ms: float) -> None:
         """Run without any action, and check the claims. Elections are sampled more often."""
         until_ms = cluster.now_ms + duration_ms
-        promised: set[tuple[str, ...]] = set()
         while cluster.now_ms < until_ms:
             view = cluster.view
             truth = Truth(cluster, self.history)
@@ -68,13 +74,7 @@ class Findings:
             for operation in view.waiting[:1]:
                 truth.client = operation.client
                 self._check(cluster, truth, why_pending(view, operation))
-            if (winners := can_win(view)) is not None:
-                promised.add(winners)
             cluster.run_for(min(duration_ms, 10 if truth.asking() else 30))
-            if cluster.view.last_elected_term > view.last_elected_term:
-                is_kept = all(cluster.view.last_elected in winners for winners in promised)
-                self._note(cluster, "can_win", is_kept, str(promised))
-                promised.clear()
 
     def ask_about_entry(self, cluster: Cluster, index: int, server: str) -> None:
         text = why_not_committed(cluster.view, index, server)
@@ -92,72 +92,6 @@ class Findings:
         self.seen[kind] += 1
         if not is_true and kind not in self.false:
             self.false[kind] = f"seed {cluster.scenario.seed}, {cluster.now_ms} ms: {text}"
-
-
-def restart_during_own_removal(cluster: Cluster, leader: str) -> None:
-    cluster.isolate(leader)
-    cluster.remove_server(leader)
-    cluster.run_for(20)
-    cluster.crash(leader)
-    cluster.restart(leader)
-    cluster.run_for(5)
-    cluster.heal()
-
-
-def resume_with_a_request(cluster: Cluster, leader: str, crashed: str) -> None:
-    cluster.crash(crashed)
-    cluster.pause(leader)
-    cluster.submit("SET x 2", through=leader)
-    cluster.run_for(1_000)
-    cluster.resume(leader)
-
-
-def repair(cluster: Cluster) -> None:
-    cluster.heal()
-    for name, server in cluster.servers.items():
-        cluster.set_disk(name, sync_ms=cluster.config.sync_ms, sync_fails=False)
-        if not server.alive:
-            cluster.restart(name)
-        elif server.paused:
-            cluster.resume(name)
-
-
-def possible_actions(cluster: Cluster, random: Random) -> list[Callable[[], object]]:
-    one, other = random.sample(cluster.server_ids, 2)
-    leader = cluster.leader or one
-    target = random.choice([one, leader])
-    voters = random.sample(cluster.server_ids, random.randint(1, len(cluster.server_ids)))
-    return [
-        lambda: cluster.crash(target),
-        lambda: cluster.pause(target),
-        lambda: cluster.isolate(target),
-        lambda: cluster.time_out(one),
-        lambda: cluster.set_timers(dict.fromkeys(cluster.followers or [one], 1)),
-        lambda: cluster.set_link(one, other, up=False),
-        lambda: cluster.set_link(one, other, delay_ms=(2_000, 2_000)),
-        lambda: cluster.set_link(one, other, loss=0.99),
-        lambda: cluster.set_link(one, other, duplication=0.5, reordering=0.5),
-        lambda: cluster.set_link("C2", leader, loss=0.5),
-        lambda: cluster.set_link(leader, "C3", up=False),
-        lambda: cluster.set_disk(one, sync_ms=200),
-        lambda: cluster.set_disk(one, sync_fails=True),
-        lambda: cluster.set_clock_rate(one, random.choice([0.5, 2])),
-        lambda: cluster.take_snapshot(one),
-        lambda: cluster.transfer_leadership(one),
-        lambda: cluster.change_membership(voters),
-        cluster.add_server,
-        lambda: restart_during_own_removal(cluster, leader),
-        lambda: resume_with_a_request(cluster, leader, other),
-    ]
-
-
-def act_at_random(cluster: Cluster, random: Random) -> None:
-    leader = cluster.leader
-    with suppress(ControlError):  # such as crashing a server that is down
-        random.choice(possible_actions(cluster, random))()
-    client = random.choice(["C2", "C3"])
-    if client not in cluster.view.pending:
-        cluster.submit(random.choice(["SET x 3", "GET x"]), client=client, through=leader)
 
 
 def started(size: int, seed: int, config: Config) -> tuple[Cluster, str]:
@@ -244,8 +178,13 @@ def test_each_kind_of_reason_occurs_and_is_true() -> None:
     with findings.run(3, 0, Config()) as (cluster, leader):
         cluster.set_link(leader, cluster.followers[0], up=False)
         findings.watch(cluster, 500)
+    with findings.run(3, 0, Config()) as (cluster, leader):
+        deaf, other = cluster.followers
+        cluster.set_link(leader, deaf, up=False)
+        cluster.set_link(other, deaf, up=False)
+        findings.watch(cluster, 500)
     assert not findings.false
-    assert set(findings.seen) == {*CLAIMS, "can_win"}
+    assert set(findings.seen) == set(CLAIMS)
 
 
 def test_a_reply_that_the_client_will_ignore_is_not_why_it_waits() -> None:

@@ -233,6 +233,10 @@ STATEMENTS: dict[str, Check] = {
     "<SS> started a later term, which made <S>, the last leader, step down": lambda t, ss, s: (
         s not in names(ss) and not (s in t.alive and t.state[s].role is LEADER)
     ),
+    "<S> started a later term while <S> was transferring": lambda t, s, old_leader: (
+        t.state[s].current_term >= t.state[old_leader].current_term
+        and t.state[old_leader].role is not LEADER
+    ),
     "<S> still believes that it leads": lambda t, s: t.about(s) and t.me.role is LEADER,
     "but (?:can't commit|reads must wait)": lambda t: not t.can_commit(),
     "it is cut off from <SS>": lambda t, ss: t.are_cut([t.me.id], names(ss)),
@@ -308,7 +312,9 @@ STATEMENTS: dict[str, Check] = {
         t.about(s) and names(voters) == {s, *t.others()} and not t.is_quorum(t.reached())
         for s in names(ss)
     ),
-    "<S>'s election timer runs out first, at <N>": lambda t, s, ms: t.is_first_timer([s], ms),
+    "<S>'s election timer is set to run out first, at <N>": lambda t, s, ms: t.is_first_timer(
+        [s], ms
+    ),
     "timer runs out at <N>": lambda t, ms: t.is_first_timer(t.running, ms),
     "<SS> can win": lambda t, ss: all(t.each(names(ss), t.can_win)),
     "<SS> can't reach a majority": lambda t, ss: (
@@ -333,8 +339,7 @@ STATEMENTS: dict[str, Check] = {
     "together with entry <N>": lambda t, index: (
         t.about(t.me.id, index) and t.me.log.term_at(index) == t.me.current_term
     ),
-    "can get a majority without <SS>": lambda t, ss: t.is_quorum(set(t.servers) - names(ss)),
-    "<S> can learn the outcome once": lambda t, s: (
+    "To reconnect <S> with the majority": lambda t, s: (
         not t.about(s) or not t.can_commit() or t.later()
     ),
     "heartbeats still arrive": lambda t: any(
@@ -434,6 +439,10 @@ PREDICATES: dict[str, Check] = {
     "can't hear <S>, the last leader, and so started": lambda t, s, leader: (
         t.state[s].role is CANDIDATE and not t.carries(leader, s)
     ),
+    "can send but not receive": lambda t, s: all(
+        t.world.network.link(s, peer).up and not t.world.network.link(peer, s).up
+        for peer in set(t.state[s].configuration.all_voters) - {s}
+    ),
     "<has> a (?:slow|lossy) link": lambda t, s: s not in t.reached(),
     "<has> a disk that takes <N> ms": lambda t, s, ms: t.world.disks[s].state.sync_ms == ms,
     "<is> catching up": lambda t, s: (
@@ -460,7 +469,7 @@ PREDICATES: dict[str, Check] = {
     "<is> waiting for a sync": Truth.is_syncing,
     "<has> not synced it": lambda t, s: t.holds(s) and t.is_syncing(s),
     "<has> not stored it": lambda t, s: not t.holds(s),
-    "<is> about to receive it": lambda t, s: not t.holds(s) and s in t.reached(),
+    "<has> not received it yet": lambda t, s: not t.holds(s) and s in t.reached(),
     "<has> stored it": lambda t, s: t.holds(s) and t.state[s].synced_index >= t.index,
 }
 """What follows a list of servers. Each check is called for each of these servers."""
@@ -478,7 +487,7 @@ GENERAL_STATEMENTS = (
 FATES = (
     r"A majority has gone on in a later term without entry <N> of <S>\.",
     r"Entry <N> (?:is safe|is committed, though|will be overwritten).*",
-    r"<S>'s entry <N> (?:is not safe yet|will be overwritten).*",
+    r"<S>'s entry <N> (?:is not (?:safe|committed) yet|will be overwritten).*",
     r"Only a server with this entry can win.*",
 )
 """Promises about the future, which the tests of `entry_fate` check."""
@@ -489,12 +498,12 @@ def _for_each(check: Check) -> Check:
 
 
 @cache
-def _compile(pattern: str) -> re.Pattern[str]:
+def compile_pattern(pattern: str) -> re.Pattern[str]:
     return re.compile(re.sub(r"<\w+>", lambda part: PARTS[part[0]], pattern))
 
 
 CLAIMS = STATEMENTS | {f"<SS> {words}": _for_each(check) for words, check in PREDICATES.items()}
-_PATTERNS = {kind: _compile(kind) for kind in CLAIMS}
+_PATTERNS = {kind: compile_pattern(kind) for kind in CLAIMS}
 
 
 @cache
@@ -506,7 +515,7 @@ def _claims_in(text: str) -> list[tuple[str, re.Match[str]]]:
 @cache
 def unchecked_sentences(text: str) -> list[str]:
     """The sentences of a text that match no claim, and are not known to need none."""
-    exempt = _compile("|".join([*GENERAL_STATEMENTS, *FATES]))
+    exempt = compile_pattern("|".join([*GENERAL_STATEMENTS, *FATES]))
     claims = [match.span() for _, match in _claims_in(text)]
     return [
         sentence[0]
@@ -519,24 +528,28 @@ def unchecked_sentences(text: str) -> list[str]:
 def verdicts(truth: Truth, text: str) -> Iterator[tuple[str, bool]]:
     """The kind of each claim in a text, from left to right, and whether it is true."""
     for kind, match in _claims_in(text):
-        values = [
-            int(group.replace(",", "")) if re.fullmatch(PARTS["<N>"], group) else group
-            for group in match.groups()
-        ]
-        yield kind, bool(CLAIMS[kind](truth, *values))
+        yield kind, bool(CLAIMS[kind](truth, *values_of(match)))
+
+
+def values_of(match: re.Match[str]) -> list[int | str]:
+    """The groups of a match, with numbers as integers."""
+    return [
+        int(group.replace(",", "")) if re.fullmatch(PARTS["<N>"], group) else group
+        for group in match.groups()
+    ]
 
 
 def parts_agree(truth: Truth, text: str) -> bool:
     """Whether the servers that can win are not also said to lose, and reach more than those that
     are blamed for their reach.
     """
-    winners = _compile("<SS> can win").search(text)
+    winners = compile_pattern("<SS> can win").search(text)
     if winners is None:
         return True
     loses = "<SS> (?:can't(?! hear| send)|counts? votes by|<is> campaigning, but)"
-    losers = _compile(loses).findall(text)
+    losers = compile_pattern(loses).findall(text)
     if names(winners[1]) & names(" ".join(losers)):
         return False
-    blamed = names(" ".join(_compile("<SS> can't reach a majority").findall(text)))
+    blamed = names(" ".join(compile_pattern("<SS> can't reach a majority").findall(text)))
     reach = {name: truth.reached() for name in sorted(truth.running) if truth.about(name)}
     return all(reach[loser] != reach[winner] for loser in blamed for winner in names(winners[1]))

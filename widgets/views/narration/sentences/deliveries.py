@@ -145,9 +145,7 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
         case AppendEntriesReply(success=True, match_index=match) if progress and match:
             return f"{leader} learns that {follower}'s log matches its own up to entry {match}."
         case AppendEntriesReply(success=False) if progress:
-            next_step = f"sends entry {progress.next_index} next"
-            if context.before.config.is_overload_protected:  # The next probe may have no entries.
-                next_step = f"goes back to entry {progress.next_index}"
+            next_step = f"goes back to entry {progress.next_index}"
             return f"{leader} learns that {follower} refused its message, and {next_step}."
         case AppendEntriesReply(success=False) | InstallSnapshotReply(reason=Reason.STALE_TERM):
             return f"{leader} learns that {follower} refused its message."

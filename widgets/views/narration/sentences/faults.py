@@ -224,7 +224,8 @@ def _timing_changed(action: actions.SetConfig, context: EventContext) -> Narrati
 
 def _timers_set(action: actions.SetTimers, context: EventContext) -> Narration:
     times = ", ".join(f"{server}'s in {ms:,.0f} ms" for server, ms in action.remaining_ms.items())
-    return Narration(f"Election timers will run out: {times}. §5.2", tuple(action.remaining_ms))
+    text = f"Election timers are set to run out: {times}. §5.2"
+    return Narration(text, tuple(action.remaining_ms))
 
 
 def _timed_out(action: actions.TimeOut, context: EventContext) -> Narration:

@@ -27,7 +27,8 @@ from raftcore.trace.fold import apply_event
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
-from raftcore.vocabulary.errors import ControlError
+from raftcore.vocabulary.errors import ConditionNotReached, ControlError
+from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply
 from raftcore.vocabulary.quorum import is_quorum
 from widgets.views.narration.sentences import narrate
 
@@ -43,7 +44,7 @@ MOMENTS_PER_RUN = 30
 FUTURE = re.compile(
     r"\b(will|won't|shall|once(?<!at once)|until|next|soon|eventually|about to|going to|"
     r"can (get|win|elect|learn)|would overwrite|only when|waits for|runs out first|"
-    r"to end the wait|(is|not) safe)\b",
+    r"to end the wait|tries again|gives up|(is|not) safe)\b",
     re.IGNORECASE,
 )
 
@@ -179,6 +180,60 @@ def client_goes_on(said: Said, client: str) -> bool:
     return any(isinstance(event, ev.Invoked) and event.client == client for event in said.events)
 
 
+def stops_waiting_on_time(said: Said, client: str, action: str, at_ms: int) -> bool:
+    for event in said.events:
+        match event:
+            case ev.MessageDelivered() if event.target == client:
+                return event.at_ms < at_ms + 1
+            case ev.MessageSent(copy_of=0) if event.source == client:
+                return (action, at_ms) == ("tries again", round(event.at_ms))
+            case ev.Completed() if event.client == client:
+                return (action, at_ms) == ("gives up", round(event.at_ms))
+    return said.repaired.at_ms < at_ms + 1
+
+
+def view_of_answer(said: Said, name: ServerId) -> ClusterView | None:
+    """The view in which a leader first answers the client's request, within its current term."""
+    number = said.now.pending[said.client].request_num
+    for event, view in zip(said.events, said.views[1:], strict=False):
+        if view.servers[name].current_term != said.now.servers[name].current_term:
+            return None
+        if isinstance(event, ev.MessageSent) and (event.source, event.target) == (
+            name,
+            said.client,
+        ):
+            reply = event.message
+            if isinstance(reply, ClientReply) and reply.is_answer and reply.sequence_num == number:
+                return view
+    return None
+
+
+def commits_before_answering(said: Said, name: ServerId, index: Index) -> bool:
+    view = view_of_answer(said, name)
+    return view is None or view.servers[name].commit_index >= index
+
+
+def commits_own_term_before_reading(said: Said, name: ServerId, term: int) -> bool:
+    view = view_of_answer(said, name)
+    return view is None or view.servers[name].log.term_at(view.servers[name].commit_index) == term
+
+
+def hears_majority_before_reading(said: Said, name: ServerId, round_number: int) -> bool:
+    view = view_of_answer(said, name)
+    if view is None:
+        return True
+    voters = {name}
+    for event in said.events:
+        if isinstance(event, ev.MessageDelivered) and event.at_ms <= view.at_ms:
+            reply = event.message
+            is_confirmation = isinstance(reply, AppendEntriesReply) and reply.round >= round_number
+            if is_confirmation and event.target == name:
+                voters.add(event.source)
+    earlier_rounds = said.now.servers[name].answered.items()
+    voters.update(voter for voter, number in earlier_rounds if number >= round_number)
+    return is_quorum(view.servers[name].configuration, voters)
+
+
 PROMISES: dict[str, Callable[..., bool]] = {
     # ---- fates
     "will be overwritten|will lose entry|will never be committed": is_overwritten,
@@ -195,6 +250,15 @@ PROMISES: dict[str, Callable[..., bool]] = {
     "<SS> can win": no_other_wins,
     "will depose the next leader too": deposes_next_leader,
     "Waiting won't help": wait_goes_on,
+    # ---- clients
+    "Unless a reply arrives first, <C> (tries again|gives up) at <N>": stops_waiting_on_time,
+    "<S> has received [^.]*. It has [^.]* at index <N>, and must commit": commits_before_answering,
+    "<S> has received [^.]*. It can't answer reads until [^.]* own term <N>": (
+        commits_own_term_before_reading
+    ),
+    "<S> has received [^.]*. It can't answer the read until [^.]* round <N>": (
+        hears_majority_before_reading
+    ),
     # ---- the narration
     "<C> will [^§]* after its current command": client_goes_on,
 }
@@ -203,21 +267,11 @@ PROMISES: dict[str, Callable[..., bool]] = {
 NO_PROMISES = (
     "could overwrite it if elected once the faults end",
     "wait until you deliver them",
+    "reads must wait until a majority confirms",
     "Only a majority can elect",
     "no leader can get a majority",
 )
 """Words that look like a promise, but state a rule, a condition or what is so now."""
-
-UNTESTED_CLIENT_PROMISES = (
-    "answers once it is committed",
-    "will answer the read once",
-    "(?:answer reads|answer a read|keeps retrying) until",
-    "tries the next server",
-    "will try another server",
-    "the session will return",
-    "is about to send its request",
-)
-"""The promises of explain/pending.py that have no check yet."""
 
 
 # ---- runs
@@ -263,6 +317,13 @@ def queue_commands(cluster: Cluster, random: Random) -> None:
     cluster.submit("GET x")
 
 
+def read_from_new_leader(cluster: Cluster, random: Random) -> None:
+    repair(cluster)
+    cluster.crash(cluster.leader or "S1")
+    with suppress(ConditionNotReached):
+        cluster.submit("GET x", client="C2", through=cluster.run_until_elected(limit_ms=1_000))
+
+
 TROUBLES = [
     *[act_at_random] * 5,
     *[replace_leader] * 3,
@@ -271,6 +332,7 @@ TROUBLES = [
     stop_two,
     slow_down_needed_disk,
     queue_commands,
+    read_from_new_leader,
 ]
 
 
@@ -326,7 +388,7 @@ def all_that_is_said(seed: int) -> Iterator[Said]:
 
 
 def unlisted_promise(text: str) -> re.Match[str] | None:
-    known_words = "|".join([*PROMISES, *NO_PROMISES, *UNTESTED_CLIENT_PROMISES])
+    known_words = "|".join([*PROMISES, *NO_PROMISES])
     return FUTURE.search(compile_pattern(known_words).sub("", text))
 
 

@@ -313,7 +313,7 @@ def test_a_paused_leader_does_not_answer() -> None:
     cluster.pause("S1")
     ask_s1(cluster)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … received … paused … C1 … again … elect … §8"
+        "S1 … received … paused … C1 … again … election … §8"
     )
     cluster.resume("S1")
     cluster.run_for(100)
@@ -326,7 +326,7 @@ def test_a_paused_leader_does_not_answer_a_read() -> None:
     run_until_view(cluster, lambda view: bool(view.servers["S1"].reads))
     cluster.pause("S1")
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … received … paused … C1 … again … elect … §8"
+        "S1 … received … paused … C1 … again … election … §8"
     )
 
 

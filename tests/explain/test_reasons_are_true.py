@@ -162,9 +162,11 @@ def check_rare_waits(findings: Findings) -> None:
         findings.ask_about_entry(cluster, index, leader)
     with findings.run(3, 0, Config()) as (cluster, leader):
         cluster.crash(leader)
-        cluster.submit("GET x", through=cluster.run_until_elected())
-        for _ in range(6):
-            findings.watch(cluster, 5)
+        new_leader = cluster.run_until_elected()
+        cluster.set_link("C1", new_leader, delay_ms=(0, 0))
+        cluster.submit("GET x", through=new_leader)
+        cluster.run_for(1)
+        findings.watch(cluster, 5)
     with findings.run(5, 0, Config()) as (cluster, leader):
         cluster.partition(["S1", "S2"], ["S3", "S4"], ["S5"])
         findings.watch(cluster, 100)

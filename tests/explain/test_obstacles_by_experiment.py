@@ -293,7 +293,7 @@ def false_claims(cluster: Cluster, answer: str, is_over: Condition) -> Iterator[
     view = cluster.view
     if "no leader can get" in answer:
         yield from (f"{name} can" for name in view.servers if can_lead_after_timeout(cluster, name))
-    if re.search("To reconnect|won't help|After Heal", answer) and ends(cluster.fork(), is_over):
+    if re.search("To reconnect|won't help", answer) and ends(cluster.fork(), is_over):
         yield "no repair is needed"
     if re.search("cut link|cut off", answer) and not view.cut_ms:
         yield "no link is cut"

@@ -35,6 +35,7 @@ from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.connection import LinkProblem
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.regions import distance_ms
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from raftcore.vocabulary.wording import join_with_and
 
 _PREDICATES = {
@@ -52,7 +53,8 @@ _PREDICATES = {
     Kind.LATER_TERM: "started a later term, which made {peer}, the last leader, step down",
     Kind.TRANSFER: "started a later term while {peer} was transferring its leadership to it",
     Kind.DEAF_CANDIDATE: (
-        "can send but not receive, and so started a later term, and will depose the next leader too"
+        "can't hear {peer} or any other server, and so started a later term, which makes a leader "
+        "step down, and will depose the next leader too"
     ),
     Kind.DISCONNECTED_CANDIDATE: (
         "can't hear {peer}, the last leader, and so started a later term, which makes a leader "
@@ -187,12 +189,16 @@ def _link_clauses(view: ClusterView, links: list[Obstacle]) -> list[str]:
         return [f"{names_text(ends)} are cut off from each other"]
     if len(groups) > 2:
         problems = join_with_and(sorted({link_problem_of(view, link) for link in links}))
-        sides = ends if len(groups) == len(ends) else [f"({names_text(side)})" for side in groups]
+        sides = ends if len(groups) == len(ends) else [_group_text(group) for group in groups]
         return [f"{names_text(sides)} are separated by {problems} links"]
     clauses = [_cuts_text(cuts)] if cuts else []
     # One-way cuts are named from their senders, so that those to one server share a clause.
     other_links = [_from_sender(view, link) for link in links if link not in cuts]
     return clauses + _clauses(view, other_links)
+
+
+def _group_text(names: Sequence[Address]) -> str:
+    return f"({names_text(names) if len(names) > SMALL_CLUSTER else ' '.join(names)})"
 
 
 def _from_sender(view: ClusterView, link: Obstacle) -> Obstacle:

@@ -52,12 +52,10 @@ def _is_deaf(view: ClusterView, server: ServerView) -> bool:
 def deposing_servers(view: ClusterView) -> list[Obstacle]:
     """The members whose later term has deposed the last leader."""
     names = [name for name in view.deposed_by if name in view.configuration.members]
-    if not names or view.last_elected is None:
-        return []
-    leader = view.servers[view.last_elected]
-    if leader.transfer and leader.transfer.target in names:
-        return [Obstacle(Kind.TRANSFER, leader.transfer.target, leader.id)]
-    return [Obstacle(Kind.LATER_TERM, name, leader.id) for name in names]
+    leader = view.last_elected or ""
+    if view.successor in names:
+        return [Obstacle(Kind.TRANSFER, view.successor, leader)]
+    return [Obstacle(Kind.LATER_TERM, name, leader) for name in names]
 
 
 def _disrupts(view: ClusterView, server: ServerView) -> bool:

@@ -197,9 +197,16 @@ _change_role = _of_server(SERVER_FOLDS[ev.RoleChanged])
 
 def _role_changed(view: ClusterView, event: ev.RoleChanged) -> ClusterView:
     was_leading = view.servers[event.server].role is LEADER and event.server == view.last_elected
+    transfer = view.servers[event.server].transfer
     view = _change_role(view, event)
     if event.role is LEADER and event.term >= view.last_elected_term:
-        return replace(view, last_elected=event.server, last_elected_term=event.term, deposed_by=())
+        return replace(
+            view,
+            last_elected=event.server,
+            last_elected_term=event.term,
+            deposed_by=(),
+            successor=None,
+        )
     if was_leading and event.term > view.last_elected_term:
         candidates = tuple(
             name
@@ -207,7 +214,7 @@ def _role_changed(view: ClusterView, event: ev.RoleChanged) -> ClusterView:
             if (server.role, server.current_term) == (CANDIDATE, event.term)
             and (name, event.server) not in view.cut_ms
         )
-        return replace(view, deposed_by=candidates)
+        return replace(view, deposed_by=candidates, successor=transfer.target if transfer else None)
     return view
 
 

@@ -27,7 +27,7 @@ def test_an_entry_in_a_minority_is_not_committed() -> None:
         "S1 and S2 … cut off … 2 of 5 … can't commit entry 2 … only S1 and S2 … heal … §5.3"
     )
     assert why_not_committed(cluster.view, 2, "S2") == sentence.replace(
-        "S1 can learn", "S2 can learn"
+        "reconnect S1", "reconnect S2"
     )
 
 
@@ -68,7 +68,7 @@ def test_an_entry_counts_once_it_is_synced_and_acknowledged() -> None:
     )
     run_until_view(cluster, lambda view: view.servers["S1"].synced_index == 2)
     cluster.run_for(1)
-    assert why_not_committed(cluster.view, 2) == Mentions("S2 and S3 … about … receive")
+    assert why_not_committed(cluster.view, 2) == Mentions("S2 and S3 … not received")
     run_until_view(
         cluster, lambda view: all(other.log.last_index == 2 for other in view.servers.values())
     )
@@ -184,7 +184,7 @@ def test_without_a_leader_a_follower_learns_of_no_commit() -> None:
     cluster.crash("S1")
     assert cluster.view.servers["S3"].commit_index == 1
     assert why_not_committed(cluster.view, 2, "S3") == Mentions(
-        "S1 … crashed … Entry 2 … committed … S2 … S3 … yet to hear … elect"
+        "S1 … crashed … Entry 2 … committed … S2 … S3 … yet to hear … election"
     )
 
 
@@ -227,11 +227,11 @@ def test_a_crash_loses_the_commit_index() -> None:
     for name in cluster.server_ids:
         cluster.crash(name)
     assert why_not_committed(cluster.view, 2) == Mentions(
-        "crashed … Entry 2 is committed … no running server knows … next leader … §5.4.1"
+        "crashed … Entry 2 is committed … no running server knows … §5.4.1"
     )
     cluster.restart("S1")
     assert why_not_committed(cluster.view, 2) == Mentions(
-        "S2 and S3 … crashed … Entry 2 is committed … no running server knows … next leader"
+        "S2 and S3 … crashed … Entry 2 is committed … no running server knows"
     )
     cluster.restart("S2")
     cluster.run_until(lambda cluster: cluster.leader is not None)

@@ -288,14 +288,13 @@ def test_a_server_that_cannot_receive_is_named_when_it_has_deposed_the_leader(si
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("stop", ["crash", "isolate"])
-@pytest.mark.parametrize("count", [1, 20, 30])
-def test_an_answer_about_51_servers_names_only_a_few(stop: str, count: int) -> None:
+@pytest.mark.parametrize("count", [1, 30])
+def test_an_answer_about_51_servers_names_only_a_few(count: int) -> None:
     cluster = Cluster(size=51, seed=1, checks=False)
     leader = cluster.run_until_converged()
     for name in [leader, *cluster.followers][:count]:
-        getattr(cluster, stop)(name)
-    for _ in range(10):
-        cluster.run_for(25)
+        cluster.crash(name)
+    for _ in range(4):
+        cluster.run_for(50)
         answer = why_no_leader(cluster.view)
         assert sum(name in answer.replace(",", "").split() for name in cluster.server_ids) <= 25

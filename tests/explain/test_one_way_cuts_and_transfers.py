@@ -147,4 +147,4 @@ def test_a_follower_that_cannot_receive_is_said_to_depose_the_next_leader_too():
     for sender in (leader, other):
         cluster.set_link(sender, deaf, up=False)
     cluster.run_until(lambda: cluster.servers[leader].role != "leader")
-    assert why_no_leader(cluster.view) == Mentions(f"{deaf} … not receive … next leader")
+    assert why_no_leader(cluster.view) == Mentions(f"{deaf} … can't hear … next leader")

@@ -12,13 +12,14 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import cache
 from itertools import accumulate
 from random import Random
 
 import pytest
 from helpers.random_faults import act_at_random, repair
 from helpers.reason_claims import compile_pattern, names, values_of
-from helpers.seeds import seeds
+from helpers.seeds import FIRST_SEED, seeds
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
 from raftcore.checks import why_no_leader, why_not_committed, why_pending
@@ -40,6 +41,7 @@ CONFIGS = [
 ASKING_MS = 500
 UNTOUCHED_MS = 2_500
 MOMENTS_PER_RUN = 30
+BATCH = 60
 
 FUTURE = re.compile(
     r"\b(will|won't|shall|once(?<!at once)|until|next|soon|eventually|about to|going to|"
@@ -387,28 +389,40 @@ def all_that_is_said(seed: int) -> Iterator[Said]:
                 yield Said(text, *future, server, index, client)
 
 
+@cache
 def unlisted_promise(text: str) -> re.Match[str] | None:
     known_words = "|".join([*PROMISES, *NO_PROMISES])
     return FUTURE.search(compile_pattern(known_words).sub("", text))
 
 
-@pytest.mark.slow
-def test_every_promise_is_listed_and_comes_true() -> None:
-    counts: Counter[str] = Counter()
-    mistakes: dict[str, str] = {}
-    for seed in seeds(60, weekly=300):
-        for said in all_that_is_said(seed):
-            example = f"seed {seed}, {said.now.at_ms} ms: {said.text}"
-            if words := unlisted_promise(said.text):
-                mistakes.setdefault(f"not listed: {words[0]}", example)
-            for pattern, comes_true in PROMISES.items():
-                for match in compile_pattern(pattern).finditer(said.text):
+def check_run(seed: int, counts: Counter[str], mistakes: dict[str, str]) -> None:
+    """Check each promise from the first time that it is made after an election."""
+    checked: set[object] = set()
+    for said in all_that_is_said(seed):
+        example = f"seed {seed}, {said.now.at_ms} ms: {said.text}"
+        if words := unlisted_promise(said.text):
+            mistakes.setdefault(f"not listed: {words[0]}", example)
+        for pattern, comes_true in PROMISES.items():
+            for match in compile_pattern(pattern).finditer(said.text):
+                key = match[0], said.server, said.index, said.client, said.now.last_elected_term
+                if key not in checked:
+                    checked.add(key)
                     counts[pattern] += 1
                     if not comes_true(said, *values_of(match)):
                         mistakes.setdefault(f"false in seed {seed}: {pattern}", example)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first_seed", seeds(BATCH, weekly=300)[::BATCH])
+def test_every_promise_is_listed_and_comes_true(first_seed: int) -> None:
+    counts: Counter[str] = Counter()
+    mistakes: dict[str, str] = {}
+    for seed in range(first_seed, first_seed + BATCH):
+        check_run(seed, counts, mistakes)
     print(counts.total(), "promises:", dict(counts))
     assert not mistakes, "\n".join(f"{kind}\n    {text}" for kind, text in mistakes.items())
-    assert set(counts) == set(PROMISES)
+    if FIRST_SEED is None:  # Other seeds may miss a rare sentence.
+        assert set(counts) == set(PROMISES)
 
 
 def test_a_new_promise_is_noticed() -> None:

@@ -84,7 +84,7 @@ def test_an_entry_that_the_next_leader_commits_is_not_said_to_need_a_repair() ->
     cluster.run_until(lambda: cluster.view.servers["S2"].synced_index == 2)
     cluster.isolate("S1")
     text = why_not_committed(cluster.view, 2, "S1")
-    assert text == Mentions("S1 … cut off … safe … S1 … learn … heal")
+    assert text == Mentions("S1 … cut off … safe … reconnect S1 … heal")
     assert operation.result()
 
 

@@ -415,7 +415,9 @@ STATEMENTS: dict[str, Check] = {
         and t.state[s].log.term_at(index) != t.refused.prev_log_term
     ),
     "<S> was not the leader": lambda t, s: "not leading" in t.history.causes[s, t.client],
-    "<S> was transferring": lambda t, s: "transferring" in t.history.causes[s, t.client],
+    "<S> was transferring its leadership and": lambda t, s: (
+        "transferring" in t.history.causes[s, t.client]
+    ),
     "lost this message from <A> to <A>": lambda t, *pair: pair in t.history.was_lossy,
     "link from <A> to <A> was cut": lambda t, *pair: t.history.last_cut_ms[pair] >= t.refused.at_ms,
     "<S> is down": lambda t, s: s not in t.alive,
@@ -439,7 +441,7 @@ PREDICATES: dict[str, Check] = {
     "can't hear <S>, the last leader, and so started": lambda t, s, leader: (
         t.state[s].role is CANDIDATE and not t.carries(leader, s)
     ),
-    "can send but not receive": lambda t, s: all(
+    "can't hear <S> or any other server": lambda t, s, _leader: all(
         t.world.network.link(s, peer).up and not t.world.network.link(peer, s).up
         for peer in set(t.state[s].configuration.all_voters) - {s}
     ),

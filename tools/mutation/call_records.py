@@ -8,7 +8,7 @@ from functools import partial
 from hashlib import sha256
 from itertools import zip_longest
 from pathlib import Path
-from time import perf_counter
+from time import perf_counter, process_time
 
 import pytest
 
@@ -19,7 +19,7 @@ from tools.mutation.mutant_activation import ImportedFunctions, called_labels
 TESTS = Path("tests")
 NEED_A_BROWSER = (TESTS / "browser", TESTS / "site")
 MAX_CASES_S = 1.5
-"""Once the cases of a parametrized test have taken this long, the others are left out."""
+"""Once the cases of a parametrized test have used this processor time, the others are left out."""
 MAX_TEST_S = 300
 
 
@@ -28,6 +28,8 @@ class CallRecord:
     """What one test did without a mutant."""
 
     seconds: float
+    cpu_s: float
+    """Its processor time, which depends less on what else the machine is doing."""
     labels: list[str]
     """The functions that it or its fixtures called."""
     passed: bool
@@ -107,21 +109,23 @@ def _record_file(imported: ImportedFunctions, tests: list[pytest.Item]) -> dict[
     fixture_calls = _FixtureCalls()
     tests[0].config.pluginmanager.register(fixture_calls)
     records = {}
-    seconds_by_function: Counter[str] = Counter()
+    cpu_s_by_function: Counter[str] = Counter()
     for test, next_test in zip_longest(tests, tests[1:]):
         test_function = test.nodeid.partition("[")[0]
-        if seconds_by_function[test_function] > MAX_CASES_S:
+        if cpu_s_by_function[test_function] > MAX_CASES_S:
             test.session._setupstate.teardown_exact(next_test)
             continue
         end_after(MAX_TEST_S)
         called_labels.clear()
-        start = perf_counter()
+        start_s = perf_counter()
+        start_cpu_s = process_time()
         passed = passes(test, next_test)
-        seconds = perf_counter() - start
+        seconds = perf_counter() - start_s
+        cpu_s = process_time() - start_cpu_s
         for fixture in getattr(test, "fixturenames", ()):
             called_labels.update(fixture_calls.labels.get(fixture, ()))
-        records[test.nodeid] = CallRecord(seconds, sorted(called_labels), passed)
-        seconds_by_function[test_function] += seconds
+        records[test.nodeid] = CallRecord(seconds, cpu_s, sorted(called_labels), passed)
+        cpu_s_by_function[test_function] += cpu_s
     return records
 
 

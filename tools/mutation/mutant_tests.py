@@ -49,7 +49,7 @@ class MutantTests:
     mutants: list[Mutant]
     changed_files: list[Path]
     budget_s: float
-    """How long the tests that are chosen for one mutant take together, without the mutant."""
+    """The processor time of all tests that are chosen for one mutant, without the mutant."""
     folder: Path
     report: Callable[[Mutant, Status], None]
 
@@ -152,12 +152,12 @@ class MutantTests:
             cases[test_function] += 1
             test_words = {*test.path.parent.parts, test.path.stem.removeprefix("test_")}
             nearness = len(words & test_words) + (test.path in changed_paths)
-            ranks[test] = -nearness, cases[test_function], records[test].seconds
+            ranks[test] = -nearness, cases[test_function], records[test].cpu_s
 
         by_file = defaultdict(list)
         left_s = self.budget_s
         for test in sorted(tests, key=ranks.__getitem__):
-            if records[test].seconds <= left_s or not by_file:
+            if records[test].cpu_s <= left_s or not by_file:
                 by_file[test.path].append(test)
-                left_s -= records[test].seconds
+                left_s -= records[test].cpu_s
         return [test for file_tests in by_file.values() for test in file_tests]

@@ -77,7 +77,7 @@ def test_a_write_that_waits_for_a_transfer_is_told_that_its_target_has_crashed()
     write = cluster.submit("SET x 2")
     for _ in range(4):
         cluster.run_for(60)
-        facts = f"{leader} … transfer … to {target} … {target} has crashed"
+        facts = f"{leader} … transfers … to {target} … {target} has crashed"
         assert why_pending(cluster.view, write) == Mentions(facts)
 
 

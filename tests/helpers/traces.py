@@ -5,11 +5,10 @@ from msgspec.structs import replace
 from raftcore.trace.fold import apply_event, empty_view
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.config import Config
 
 
 def folded(trace: Trace, count: int, servers: tuple[str, ...]) -> ClusterView:
-    view = empty_view(servers, Config())
+    view = empty_view(servers, trace.view_after(0).config)
     for event in trace[:count]:
         view = apply_event(view, event)
     return view

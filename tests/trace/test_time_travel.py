@@ -75,7 +75,7 @@ def test_neighbouring_views_are_right_in_any_order() -> None:
 
 def test_view_does_not_depend_on_earlier_queries() -> None:
     cluster = run_of(3)
-    fresh = Trace(cluster.trace.server_ids, cluster.trace)
+    fresh = Trace(cluster.trace.server_ids, cluster.trace, cluster.scenario.config)
     for at_ms in (cluster.now_ms, cluster.now_ms / 3, 0, cluster.now_ms / 2):
         assert written_out(fresh.view_at(at_ms)) == written_out(cluster.trace.view_at(at_ms))
 

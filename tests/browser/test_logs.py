@@ -2,8 +2,9 @@
 
 import json
 from collections.abc import Iterator
-from itertools import groupby
+from itertools import groupby, pairwise
 from pathlib import Path
+from random import Random
 
 import pytest
 from playwright.sync_api import Browser, Page
@@ -36,11 +37,33 @@ SIZES_IN_EACH_FRAME = """async (json) => {
     const { arrange, LogLayout } = await import("/views/log/log_layout.js");
     const { TextFitter } = await import("/js/text_fitter.js");
     const box = { width: 358, height: 180, text: new TextFitter("sans-serif", 11) };
+    let previous = [];
     return JSON.parse(json).map((state) => {
         const layout = new LogLayout(state, box, { title: "Logs" });
-        arrange([layout], state.newest, true);
+        arrange([layout], state.newest, true, previous);
+        previous = layout.columns;
         const { fixed, columns, labelStep, rowHeight, listRows, lineHead } = layout;
         return JSON.stringify([fixed, columns[0].width, labelStep, rowHeight, listRows, lineHead]);
+    });
+}"""
+
+CELLS_IN_EACH_FRAME = """async (json) => {
+    const { arrange, LogLayout } = await import("/views/log/log_layout.js");
+    const { TextFitter } = await import("/js/text_fitter.js");
+    const [states, width] = JSON.parse(json);
+    const box = { width, height: 180, text: new TextFitter("sans-serif", 11) };
+    let previous = [];
+    return states.map((state) => {
+        const layout = new LogLayout(state, box, { title: "Logs" });
+        arrange([layout], state.newest, true, previous);
+        previous = layout.columns;
+        const lefts = {};
+        let left = width - layout.room;
+        for (const column of layout.columns) {
+            lefts[column.index] = left;
+            left += column.width;
+        }
+        return { lefts, showsKeys: layout.showsKeys };
     });
 }"""
 
@@ -96,3 +119,42 @@ def test_no_size_changes_back_and_forth_in_a_busy_run_with_faults(modules: Page,
     periods = [sizes for sizes, _ in groupby(frames)]
     # The first snapshot changes sizes, and so does another digit in an index or a term.
     assert len(set(periods)) == len(periods) <= 4
+
+
+def count_moves(frames: list[dict]) -> int:
+    """How many frames show an index in another place than the frame before."""
+    places = [frame["lefts"] for frame in frames]
+    return sum(
+        any(before[index] != after[index] for index in before.keys() & after.keys())
+        for before, after in pairwise(places)
+    )
+
+
+@pytest.mark.parametrize(
+    "keys, snapshot_every", [("x id age", 0), ("a b c d e f g h inventory", 30)]
+)
+def test_keys_move_the_cells_at_most_once_more(modules: Page, keys: str, snapshot_every: int):
+    random = Random(keys)
+    cluster = Cluster(seed=3, snapshot_every=snapshot_every)
+    cluster.client("C1").set("x", 0)
+    states = []
+    for step in range(160):
+        if step % 60 == 10:
+            cluster.partition({cluster.leader, "C1"})
+        if step % 60 == 35:
+            cluster.heal()
+        for client in ("C1", "C2"):
+            if client not in cluster.view.pending:
+                cluster.submit(f"SET {random.choice(keys.split())} {step}", client=client)
+        cluster.run_for(30)
+        states.append(log_state(cluster.view, None, 70))
+    keyless = [
+        {**state, "entries": [{**entry, "key": ""} for entry in state["entries"]]}
+        for state in states
+    ]
+    for width in (358, 700):
+        frames = modules.evaluate(CELLS_IN_EACH_FRAME, json.dumps([states, width]))
+        keyless_frames = modules.evaluate(CELLS_IN_EACH_FRAME, json.dumps([keyless, width]))
+        assert count_moves(frames) <= count_moves(keyless_frames) + 1, width
+        periods = [shows for shows, _ in groupby(frame["showsKeys"] for frame in frames)]
+        assert periods in ([True], [True, False]), width

@@ -117,6 +117,18 @@ def test_a_docked_lab_has_15_indexes_and_4_commands_and_a_larger_one_no_fewer(no
     assert not screen.defects, screen.report()
 
 
+def test_eight_short_writes_show_their_keys_above_the_list(notebook: Page):
+    screen = Screen(notebook)
+    screen.open("eight short writes")
+    screen.check("docked", scrolls_logs=True)
+    logs = screen.logs_in_view()
+    for row in logs["rows"].values():
+        assert "".join(cell["command"] for cell in row["cells"]) == "abcdwxyz"
+    assert len(logs["lines"]) >= 4
+    assert "term" in notebook.locator(".rl-lab .rl-log-bar").inner_text()
+    assert not screen.defects, screen.report()
+
+
 def test_the_logs_name_what_is_out_of_view(notebook: Page):
     screen = Screen(notebook)
     screen.open("long conflict")

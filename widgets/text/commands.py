@@ -17,6 +17,7 @@ from raftcore.vocabulary.commands import (
     Command,
     Delete,
     Get,
+    KeyCommand,
     OpenSession,
     Set,
     failure_reason,
@@ -140,6 +141,17 @@ def cell_text(command: Command | Configuration | None) -> tuple[str, str]:
             verb, _, rest = whole_command_text(command).partition(" ")
             return f"{verb} ", rest
     return line_text(command)
+
+
+def cell_key(command: Command | Configuration | None) -> str:
+    """What a narrow cell shows of a command: its whole key, or the name of a custom command.
+
+    >>> cell_key(Set("city", "Oslo")), cell_key(Call("PAY", ("ada", "30"))), cell_key(None)
+    ('city', 'PAY', '')
+    """
+    if isinstance(command, KeyCommand):
+        return key_text(command.key, None)
+    return command.name if isinstance(command, Call) else ""
 
 
 def _write_cell_text(command: Set | Append | Cas) -> tuple[str, str]:

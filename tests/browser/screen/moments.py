@@ -27,6 +27,14 @@ def six_keys(size: int = 5) -> Cluster:
     return cluster
 
 
+def eight_short_writes() -> Cluster:
+    cluster = Cluster(seed=2)
+    for key in "abcdwxyz":
+        cluster.client("C1").set(key, 1000)
+    cluster.run_for(200)
+    return cluster
+
+
 def majority_commits() -> Cluster:
     """Step 3 of the README. The old leader is S2."""
     cluster = six_keys()

@@ -151,6 +151,10 @@ def _cell(cell: Reading, server: ServerView, *, has_list: bool) -> Iterator[str]
     if cell["isUncommitted"] != (index > max(server.commit_index, server.lost_commit_index)):
         yield f"commit: entry {index} of {server.id} has the wrong outline"
     command = entry.command
+    if has_list and cell["command"]:
+        key = command.key if isinstance(command, KeyCommand) else getattr(command, "name", "")
+        if _bare(cell["command"]) != _bare(key):
+            yield f"log: entry {index} of {server.id} shows the key {cell['command']}"
     is_made_up = not entry.client_id and not cell["command"]
     if has_list or is_made_up or not isinstance(command, Set):
         return

@@ -177,6 +177,7 @@ MOMENTS = {
 }
 STORES = {
     **{f"{size} servers": _cluster(partial(moments.six_keys, size)) for size in range(3, 10)},
+    "eight short writes": _cluster(moments.eight_short_writes),
     "twenty keys": _cluster(screen_runs.two_leaders),
     "similar values": _cluster(screen_runs.nine_servers),
     "odd values": _cluster(screen_runs.odd_values),

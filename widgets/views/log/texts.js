@@ -32,6 +32,7 @@ import {
 const LOG_SHAPES = [
   "Each row is a server, and each column an index.",
   "The colour and the number of a cell: the term of its entry.",
+  "A name beside the number: the command's key, or the name of a custom command.",
   `L: a leader. A ${HOLLOW_LEGEND}.`,
   "Square corners: a configuration. Hatched: a snapshot.",
   "Retry, or ↻: the same request has reached a leader again.",
@@ -53,6 +54,7 @@ export const LOG = {
     "Thick border: the entry is safe, although no running server knows it to be committed.",
     "A count such as 3/5: how many of the voters have the entry.",
   ].join("\n"),
+  keyLegend: "number: term",
   legend: "How to read the logs",
   list: "commands",
   scroll: "scroll through the logs",

@@ -251,3 +251,64 @@ test("cells grow in a high box, but never at the cost of their commands", () => 
   }
   assert.deepEqual([...forms], [false, true]);
 });
+
+/** Equal logs above a list, with one entry for each key. */
+function withKeys(keys, width) {
+  const layout = unarranged({ cell: ["x=", "1"], end: keys.length, width });
+  const { state } = layout;
+  state.entries = keys.map((key) => ({ ...state.entries[0], key }));
+  for (const server of state.servers) {
+    server.last = keys.length;
+    state.cells[server.id] = [...keys.keys()];
+  }
+  return layout;
+}
+
+test("all columns show their whole keys or none does, and at least twenty stay in view", () => {
+  const forms = new Set();
+  for (const longest of ["x", "city", "inventory/sku-4411"])
+    for (const end of [8, 25, 40, 300])
+      for (let width = 230; width < 1300; width += 53)
+        for (const cursor of [1, end - 5, end]) {
+          const keys = Array.from({ length: end }, (_, place) => (place % 7 ? "x" : longest));
+          const layout = withKeys(keys, width);
+          arrange([layout], cursor, true);
+          const { columns, showsKeys, spareWidth, room } = layout;
+          if (!showsKeys) continue;
+          forms.add(columns.length === end ? "whole" : "part");
+          assert.ok(columns.length >= Math.min(end, 20));
+          assert.ok(columns.some(({ index }) => index === cursor));
+          assert.ok(columns.reduce((sum, column) => sum + column.width, 0) <= room);
+          assert.ok(columns.at(-1).index === end || spareWidth >= text.measure(`to ${end} ▸`));
+          for (const column of columns)
+            assert.ok(
+              column.showsKeys && column.width > text.measure(`6${keys[column.index - 1]}`),
+            );
+        }
+  assert.deepEqual(forms, new Set(["whole", "part"]));
+});
+
+test("keys hide neither the index where logs part nor a row's warning", () => {
+  const warning = "will be overwritten";
+  for (const end of [8, 99])
+    for (let width = 230; width < 1300; width += 29)
+      for (const conflict of [end - 3, Math.max(1, end - 30)]) {
+        const [bare, keyed] = ["", "id"].map((key) => {
+          const layout = withKeys(Array(end).fill(key), width);
+          layout.state.first_conflicts = [conflict];
+          layout.state.servers[0].loss_note = warning;
+          arrange([layout], end, true);
+          const hasWarning = layout.spareWidth - 7 >= text.measure(warning);
+          return { hasWarning, hasConflict: layout.columns[0].index <= conflict };
+        });
+        assert.ok(keyed.hasWarning >= bare.hasWarning && keyed.hasConflict >= bare.hasConflict);
+      }
+});
+
+test("compared runs show keys only if those of both fit", () => {
+  for (const key of ["y", "inventory/sku-4411"]) {
+    const layouts = ["x", key].map((each) => withKeys(Array(8).fill(each), 330));
+    arrange(layouts, 8, true);
+    for (const layout of layouts) assert.equal(layout.showsKeys, key === "y");
+  }
+});

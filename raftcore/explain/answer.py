@@ -53,8 +53,8 @@ _PREDICATES = {
     Kind.LATER_TERM: "started a later term, which made {peer}, the last leader, step down",
     Kind.TRANSFER: "started a later term while {peer} was transferring its leadership to it",
     Kind.DEAF_CANDIDATE: (
-        "can't hear {peer} or any other server, and so started a later term, which makes a leader "
-        "step down, and will depose the next leader too"
+        "can't hear {peer} or any other server, so it started a later term, which makes a leader "
+        "step down and will depose the next leader too"
     ),
     Kind.DISCONNECTED_CANDIDATE: (
         "can't hear {peer}, the last leader, and so started a later term, which makes a leader "

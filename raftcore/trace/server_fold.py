@@ -352,6 +352,7 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
         log = log.append(event.entries)
     restarted_server = ServerView(
         id=server.id,
+        restarted_ms=event.at_ms,
         current_term=event.current_term,
         voted_for=event.voted_for,
         log=log,

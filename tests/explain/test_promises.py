@@ -253,7 +253,7 @@ PROMISES: dict[str, Callable[..., bool]] = {
     "will depose the next leader too": deposes_next_leader,
     "Waiting won't help": wait_goes_on,
     # ---- clients
-    "Unless a reply arrives first, <C> (tries again|gives up) at <N>": stops_waiting_on_time,
+    "Unless it hears more, <C> (tries again|gives up) at <N>": stops_waiting_on_time,
     "<S> has received [^.]*. It has [^.]* at index <N>, and must commit": commits_before_answering,
     "<S> has received [^.]*. It can't answer reads until [^.]* own term <N>": (
         commits_own_term_before_reading

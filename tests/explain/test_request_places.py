@@ -16,7 +16,7 @@ from raftcore.fuzz.runs.random_run import RandomRun
 PLACES = {
     ("ClientRequest", "in flight"): r"The request[a-z ]* to (S\d+) is (?:in flight|held)",
     ("ClientRequest", "dropped"): r"The request[a-z ]* to (S\d+) was dropped",
-    ("ClientRequest", "delivered"): r"(S\d+) has received the request",
+    ("ClientRequest", "delivered"): r"(S\d+) (?:has )?received the request",
     ("ClientReply", "in flight"): r"(S\d+)(?:'s answer to| refused \().*? is (?:in flight|held)",
     ("ClientReply", "dropped"): r"(S\d+)'s reply was dropped",
     ("ClientReply", "delivered"): r"was refused by (S\d+)",
@@ -55,15 +55,23 @@ def check_answer(text: str, client: str, at_ms: float, messages: list[Any]) -> N
 
     if retry := re.search(r"tries again at ([\d,]+) ms", text):
         retry_ms = int(retry[1].replace(",", ""))
-        replies = [one for one in messages if one.target == client and one.outcome == "delivered"]
+        replies = [
+            message
+            for message in messages
+            if message.target == client and message.outcome == "delivered"
+        ]
         if not any(at_ms < reply.to_ms < retry_ms + 1 for reply in replies):
-            later = [one for one in messages if one.source == client and one.sent_at_ms > at_ms]
-            retries = [one for one in later if not isinstance(one.copy_of, int)]
+            later = [
+                message
+                for message in messages
+                if message.source == client and message.sent_at_ms > at_ms
+            ]
+            retries = [message for message in later if not isinstance(message.copy_of, int)]
             assert round(retries[0].sent_at_ms) == retry_ms
-    elif state == "dropped" or "but has crashed" in text or "but is paused" in text:
+    elif state == "dropped" or "but went down" in text or "but is paused" in text:
         # After a redirect that the client has not followed, its timer is unknown.
         assert "gives up at" in text or any(
-            one.target == client and one.to_ms >= request.sent_at_ms for one in earlier
+            message.target == client and message.to_ms >= request.sent_at_ms for message in earlier
         )
 
 
@@ -112,6 +120,37 @@ def test_after_a_crash_only_a_leader_that_was_asked_works_on_the_request(seed: i
     check_run(cluster, list(steps_after_a_crash(cluster, 9 + 6 * seed)))
 
 
+@pytest.mark.parametrize("command", ["GET a", "SET a 2"])
+@pytest.mark.parametrize("is_reelected", [True, False])
+def test_a_restarted_server_is_not_said_to_have_the_request(
+    command: str, is_reelected: bool
+) -> None:
+    cluster = Cluster(seed=1)
+    cluster.client().set("a", 1)
+    leader = cluster.run_until_converged()
+    candidate = leader if is_reelected else cluster.followers[-1]
+    operation = cluster.submit(command)
+    cluster.run_until(lambda: "has received" in why_pending(cluster.view, operation))
+    cluster.crash(leader)
+    cluster.restart(leader)
+    cluster.time_out(candidate)
+    for _ in range(20):
+        cluster.run_for(10)
+        text = why_pending(cluster.view, operation)
+        assert text == Mentions(f"{leader} … went down … C1 tries again")
+        assert not re.search(LEADERS_WORK, text)
+
+
+def test_a_request_on_a_cut_link_has_no_time_of_arrival() -> None:
+    cluster = Cluster(seed=1)
+    cluster.client().set("a", 1)
+    operation = cluster.submit("SET a 2")
+    cluster.cut("C1", cluster.leader)
+    text = why_pending(cluster.view, operation)
+    assert text == Mentions("request … cut link … C1 tries again")
+    assert "due at" not in text
+
+
 def test_a_read_after_a_full_restart_waits_for_the_first_commit_and_no_session() -> None:
     cluster = Cluster(size=3, seed=3)
     cluster.client("C1").set("x", 0)
@@ -144,4 +183,4 @@ def test_a_slow_disk_gets_a_warning_if_it_deposes_the_leader(
     cluster.run_for(100)
     text = why_pending(cluster.view, write)
     cluster.run_for(1_000)
-    assert ("check_quorum" in text) == all(one.id != leader for one in cluster.view.leaders)
+    assert ("check_quorum" in text) == all(server.id != leader for server in cluster.view.leaders)

@@ -262,7 +262,7 @@ STATEMENTS: dict[str, Check] = {
     "No leader can answer now": lambda t: (
         not any(t.each(t.running, lambda: t.me.role is LEADER and t.can_commit()))
     ),
-    "<C> reaches no server that can win": lambda t, c: (
+    "<C> reaches no server that can lead with a majority": lambda t, c: (
         not any(
             t.each(t.running, lambda: t.can_win() and all(link.up for link in t.links(c, t.me.id)))
         )
@@ -368,6 +368,12 @@ STATEMENTS: dict[str, Check] = {
     "The request (for a session |)to <S> is in flight and due at <N>": lambda t, session, s, ms: (
         t.is_due(t.client, s, ms) and bool(session) == (t.request.sequence_num < 0)
     ),
+    "The request(?: for a session)? to <S> is in flight on a cut link": lambda t, s: (
+        t.flights(t.client, s) and not t.links(t.client, s)[0].up
+    ),
+    "<S>(?:'s answer to| refused [^;]*; its reply, which tells) <C>[^.]* on a cut link": (
+        lambda t, s, c: t.flights(s, c) and not t.links(s, c)[0].up
+    ),
     "<S>'s answer to <C> is in flight and due at <N>": Truth.is_due,
     "<S>'s answer to <C>'s request for a session is in flight and due at <N>": lambda t, s, c, ms: (
         t.is_due(s, c, ms) and t.request.sequence_num < 0
@@ -386,13 +392,14 @@ STATEMENTS: dict[str, Check] = {
         s in t.world.clients[t.client]._tried_servers
         and not t.flights(s, t.client)
         and {
-            "has crashed": s not in t.alive,
-            "has halted after a disk error": s not in t.alive,
             "is paused": s in t.alive - t.running,
             "is waiting for its disk": t.is_syncing(s),
             "is not the leader": t.state[s].role is not LEADER,
             "has not answered": s in t.running,
         }[why]
+    ),
+    "<S> received the request(?: for a session)?, but went down": lambda t, s: (
+        s in t.world.clients[t.client]._tried_servers and not t.flights(s, t.client)
     ),
     "<C> was refused": lambda t, c: (
         t.world.clients[c]._current_operation and not any(t.flights(c, s) for s in t.servers)

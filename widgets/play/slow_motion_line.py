@@ -33,7 +33,7 @@ SENTENCES = {
         "This code ran at full speed while no browser showed the lab, or while the lab's clicks "
         "could not reach it."
     ),
-    CodeSpeed.NO_CLICKS: "This code ran at full speed, because the lab's clicks could not reach it.",
+    CodeSpeed.NO_CLICKS: "This code ran at full speed, because clicks could not reach it.",
 }
 LASTING_SENTENCES = (SENTENCES[CodeSpeed.UNWATCHED], SENTENCES[CodeSpeed.NO_CLICKS])
 """These stay after the cell, since they explain why it ended sooner than expected."""

@@ -270,7 +270,7 @@ def _run_findings(run: Cluster) -> Findings:
         Obstacle.CUSTOM_RULES: (bool(view.replaced_rules), "custom rules"),
         Obstacle.MISSING_NO_OP: (
             not run.config.no_op and not has_own_entries,
-            "the setting no_op=False, which leaves a new leader with no entry of its own term",
+            "the setting no_op=False, unless the leader has appended a write in its own term",
         ),
         Obstacle.FUTURE_FAULTS: (
             is_scheduled or view.nemesis is not None,

@@ -33,10 +33,10 @@ def committed_indexes(text: str) -> set[int]:
 def skipped_count(text: str) -> int:
     if "skips" in text:
         return len(committed_indexes(text))
-    exception = re.search(r"except (a|\d+) repeat", text)
+    exception = re.search(r"skipping (one|\d+) repeat", text)
     if exception is None:
         return 0
-    return 1 if exception[1] == "a" else int(exception[1])
+    return 1 if exception[1] == "one" else int(exception[1])
 
 
 def run_with_retries(seed: int) -> Cluster:

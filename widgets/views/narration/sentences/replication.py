@@ -101,14 +101,14 @@ def application_text(entries: str, entry_count: int, repeats: list[Index]) -> st
     """What a state machine does with committed entries. It skips repeated commands (§8).
 
     >>> application_text("it", 1, [5]), application_text("them", 3, [5])
-    ('skips it as a repeat', 'applies them except a repeat')
+    ('skips it as a repeat', 'applies them, skipping one repeat')
     """
     if not repeats:
         return f"applies {entries}"
     if len(repeats) == entry_count:
         return f"skips {entries} as {'a repeat' if entry_count == 1 else 'repeats'}"
-    exception = "a repeat" if len(repeats) == 1 else f"{len(repeats)} repeats"
-    return f"applies {entries} except {exception}"
+    exception = "one repeat" if len(repeats) == 1 else f"{len(repeats)} repeats"
+    return f"applies {entries}, skipping {exception}"
 
 
 def _confirmation_text(groups: list[Quorum], entries: str) -> str:

@@ -175,8 +175,7 @@ def test_a_question_about_votes_says_how_to_choose_the_candidate():
         Prediction(question, cluster)
     cluster.set_timers({"S5": 20})
     assert set(Prediction(question, cluster).answer.right) >= {"S2", "S3", "S4"}
-    with pytest.raises(ControlError, match="no_op"):
-        Prediction("Who will be the next leader?", cluster)
+    assert Prediction("Who will be the next leader?", cluster).answer.right == "S5"
 
 
 @pytest.mark.parametrize("fate", ["will be overwritten", "safe"])

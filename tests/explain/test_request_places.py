@@ -141,6 +141,24 @@ def test_a_restarted_server_is_not_said_to_have_the_request(
         assert not re.search(LEADERS_WORK, text)
 
 
+def test_only_the_second_entry_of_a_command_is_called_a_repeat() -> None:
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("route", "")
+    leader = cluster.run_until_converged()
+    followers = [cluster.servers[name] for name in cluster.followers]
+    index = cluster.servers[leader].last_index + 1
+    write = cluster.submit("APPEND route a")
+    cluster.run_until(lambda: all(follower.last_index == index for follower in followers))
+    cluster.run_for(2)
+    cluster.crash(leader)
+    repeats = set()
+    while not write.done():
+        repeats.update(re.findall(r"Entry (\d+) is a repeat", why_pending(cluster.view, write)))
+        cluster.step()
+    (copy,) = cluster.recording.entries.query("repeated").itertuples()
+    assert repeats == {str(copy.index)}
+
+
 def test_a_request_on_a_cut_link_has_no_time_of_arrival() -> None:
     cluster = Cluster(seed=1)
     cluster.client().set("a", 1)

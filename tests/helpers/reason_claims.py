@@ -332,6 +332,9 @@ STATEMENTS: dict[str, Check] = {
     ),
     "<S>, the leader of term <N>": lambda t, s, term: t.has_role(s, LEADER, term),
     "The command has taken effect": lambda t: any(map(t.has_applied, t.servers)),
+    "Entry <N> is a repeat": lambda t, index: any(
+        t.has_applied(s) and t.state[s].commit_index < index for s in t.servers
+    ),
     "Entry <N> is committed, and <S> knows": lambda t, index, s: t.state[s].commit_index >= index,
     "<S> commits entry <N> once": lambda t, s, index: (
         t.about(s, index) and t.me.commit_index < index

@@ -43,6 +43,21 @@ def test_the_answer_about_an_entry_stays_until_it_is_closed(split: Cluster):
         assert player.why is None
 
 
+@pytest.mark.parametrize(
+    "is_healed, facts", [(True, "C1 … answer … ok"), (False, "C1 … stopped waiting … unknown")]
+)
+def test_the_answer_about_a_client_ends_with_the_outcome(split: Cluster, is_healed, facts):
+    with Lab(split, playing=False):
+        player = Player.of(split)
+        handle_command(player, {"type": "AskAboutClient", "client": "C1"})
+        if is_healed:
+            split.heal()
+        else:
+            split.crash(split.server_ids)
+        split.run_until(lambda: not split.view.pending)
+        assert player.why.answer == Mentions(facts)
+
+
 def test_leaders_operations_and_refusals_are_explained(split: Cluster):
     denied = next(
         (at for at, event in enumerate(split.trace) if type(event).__name__ == "MessageDropped"),
@@ -102,7 +117,5 @@ def test_a_question_that_no_longer_applies_says_so(split: Cluster):
     with Lab(split, playing=False):
         player = Player.of(split)
         handle_command(player, {"type": "AskAboutClient", "client": "C1"})
-        split.heal()
-        split.run_for(1_000)
-        assert not split.view.pending
+        handle_command(player, {"type": "GoToTime", "at_ms": 1})
         assert player.why.answer == Mentions("C1 … not … operation")

@@ -40,7 +40,6 @@ RULES = {
     ),
     "answer_request_vote": r"candidate in .* has a more up-to-date log|could elect two|can win:",
     "answer_read": r"confirm\w* that it|lease has not ended|can't answer reads",
-    "answer_repeated_command": r"the session will return",
     "has_lost_majority": SWITCHES["check_quorum"],
     "hears_leader": r"hesis 4\.2\.3",
     "start_election": r"candidate in .* not answered yet",

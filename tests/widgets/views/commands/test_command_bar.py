@@ -35,6 +35,22 @@ def write(cluster: Cluster, city: str, through: str | None) -> None:
     ClusterAdapter(cluster).execute(SubmitText("C1", f"SET city {city}", through))
 
 
+@pytest.mark.parametrize("has_crash", [True, False])
+def test_an_answer_has_an_index_only_if_that_entry_took_effect(has_crash: bool):
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("city", "Oslo")
+    leader = cluster.run_until_converged()
+    index = cluster.servers[leader].last_index + 1
+    operation = cluster.submit("SET city Bergen")
+    cluster.run_until(
+        lambda: all(server.last_index == index for server in cluster.servers.values())
+    )
+    if has_crash:
+        cluster.crash(leader)
+    operation.result()
+    assert re.findall(r"index (\d+)", line_of(cluster)) == ([] if has_crash else [str(index)])
+
+
 def logs_with(cluster: Cluster, city: str) -> set[str]:
     return {
         server.id

@@ -8,7 +8,7 @@ from helpers.answers import answer_to
 from raftcore import Cluster, Recording, Refused
 from raftcore.actions import StartWorkload
 from raftcore.trace.run import Run
-from raftcore.vocabulary.commands import Call
+from raftcore.vocabulary.commands import Call, Set
 from widgets import CommandBar, Lab, LivePlot
 from widgets.page.html_export import invariants_text
 from widgets.play.frame import Frame
@@ -142,6 +142,14 @@ def test_changing_the_rate_of_a_load_keeps_its_requests():
     ClusterAdapter(cluster).execute(StartWorkload(0.0, rate=50.0))
     cluster.run_for(1_000)
     assert set(cluster.servers["S1"].kv_store) == {"cash", "spent"}
+
+
+def test_a_load_with_requests_of_its_own_replaces_the_earlier_ones():
+    cluster = shop("SET cash 100")
+    cluster.start_workload(requests=["SPEND 1"], rate=1)
+    ClusterAdapter(cluster).execute(StartWorkload(0.0, rate=50.0, requests=(Set("open", "yes"),)))
+    cluster.run_for(1_000)
+    assert "open" in cluster.servers["S1"].kv_store
 
 
 def test_client_programs_have_a_check_from_their_start_on():

@@ -85,6 +85,7 @@ def test_the_reader_continues_the_run_at_the_step_and_the_story_stays(cluster: C
     past = list(cluster.trace[: cluster.trace.position_at(300)])
     handle_command(player, {"type": "GoToStep", "index": 1, "play": True})
     handle_command(player, {"type": "LeaveStory"})
+    assert not player.is_telling_story
     assert cluster.now_ms == 300
     assert list(cluster.trace) == past
     handle_command(player, {"type": "Crash", "server": "S1"})

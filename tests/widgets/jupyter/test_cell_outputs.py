@@ -4,6 +4,7 @@ import sys
 from types import SimpleNamespace
 
 from IPython.core.display_trap import DisplayTrap
+from IPython.core.displaypub import CapturingDisplayPublisher, DisplayPublisher
 
 from widgets.jupyter import cell_outputs
 
@@ -18,3 +19,11 @@ def test_a_cell_is_running_from_its_start_to_its_end_even_after_a_nested_cell(mo
             assert cell_outputs.is_cell_running()
         assert cell_outputs.is_cell_running()
     assert not cell_outputs.is_cell_running()
+
+
+def test_output_counts_as_captured_only_while_a_cell_collects_it(monkeypatch):
+    shell = SimpleNamespace(display_pub=DisplayPublisher())
+    monkeypatch.setattr(cell_outputs, "get_ipython", lambda: shell)
+    assert not cell_outputs.is_output_captured()
+    shell.display_pub = CapturingDisplayPublisher()  # as `%%capture` does
+    assert cell_outputs.is_output_captured()

@@ -39,6 +39,11 @@ def test_a_lab_pauses_at_the_limit_saves_continues_and_pauses_again(monkeypatch,
         assert "1,500 MB" in warning(lab)
 
 
+def test_a_new_lab_shows_no_warning():
+    with Lab(Cluster(size=3), playing=False) as lab:
+        assert not warning(lab)
+
+
 def test_playing_the_past_is_not_limited(monkeypatch):
     monkeypatch.setenv(LIMIT_VARIABLE, "1")
     cluster = Cluster(size=3)

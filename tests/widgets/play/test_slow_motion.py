@@ -283,6 +283,15 @@ def test_other_clusters_are_not_slowed_down(lab):
         assert code_speed(lab) is CodeSpeed.OFF
 
 
+def test_a_cluster_that_is_no_longer_selected_is_not_slowed_down(lab):
+    first = lab.cluster
+    fork = first.fork()
+    with lab.slow_motion():
+        assert simulation_of(first)._slowing_pace() is not None
+        lab.show(fork, fork.now_ms)
+        assert simulation_of(first)._slowing_pace() is None
+
+
 def test_the_end_of_an_inner_block_does_not_end_the_outer_one(lab):
     with lab.slow_motion():
         with lab.slow_motion():

@@ -8,6 +8,7 @@ from helpers.mentions import Mentions
 
 from raftcore import Cluster
 from raftcore.staging import cluster_with_leader
+from raftcore.vocabulary.events import Completed
 from widgets import CommandBar
 from widgets.play import own_request
 from widgets.play.player import Player
@@ -98,3 +99,16 @@ def test_undo_takes_the_answer_away(screen: Screen):
     screen.player.undo_now()
     screen.write_in_a_loop("C1")  # the first of these has the number that the click had
     assert screen.line() == Mentions("loop 11")
+
+
+def test_a_step_that_ends_at_the_answer_shows_it():
+    cluster = cluster_with_leader(1)
+    start = len(cluster.trace)
+    cluster.submit("SET city Oslo", client="C1")
+    request = own_request.OwnRequest(cluster.trace, start, "C1", sequence_num=1)
+    cluster.run_for(500)
+    events = list(cluster.trace)
+    [answer] = [event for event in events if isinstance(event, Completed)]
+    shown = request.state_at(events.index(answer) + 1, answer.at_ms)
+    assert shown is not None
+    assert shown.request == answer

@@ -69,3 +69,14 @@ def test_without_a_trace_it_is_still_a_timeout():
     cluster.crash(*cluster.followers)
     with pytest.raises(UnknownOutcomeError):
         cluster.client().set("x", 1)
+
+
+def test_a_retry_that_fails_without_a_session_may_have_been_applied():
+    cluster = quiet_cluster(client_sessions=False)
+    cluster.client().set("x", 1)
+    cluster.set_link(cluster.leader, "C1", up=False)
+    swap = cluster.submit("CAS x 1 2")
+    cluster.run_for(100)
+    cluster.heal()
+    with pytest.raises(UnknownOutcomeError, match=r"retry.*session.*applied"):
+        swap.result()

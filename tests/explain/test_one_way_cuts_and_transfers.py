@@ -3,9 +3,12 @@
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import Cluster, UnknownOutcomeError
+from raftcore import Cluster, Rules, UnknownOutcomeError
 from raftcore.checks import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.consensus import election
+from raftcore.consensus.state import NodeState
 from raftcore.explain.commit import replies_to
+from raftcore.explain.disruption import disconnected_candidates
 from raftcore.staging import by_hand
 from raftcore.vocabulary.messages import AppendEntriesReply
 
@@ -141,10 +144,56 @@ def test_a_transfer_that_has_deposed_the_leader_is_named():
     assert why_no_leader(cluster.view) == Mentions(f"{target} … {leader} … transferring")
 
 
-def test_a_follower_that_cannot_receive_is_said_to_depose_the_next_leader_too():
-    cluster, leader = led(3, 1)
-    deaf, other = cluster.followers
-    for sender in (leader, other):
+def deposed_by_a_deaf_follower(**settings) -> tuple[Cluster, str, str]:
+    """A cluster of five, its former leader, and the follower that receives nothing."""
+    cluster = Cluster(5, 1, **settings)
+    leader = cluster.run_until_converged()
+    deaf, *others = cluster.followers
+    for sender in (leader, *others):
         cluster.set_link(sender, deaf, up=False)
     cluster.run_until(lambda: cluster.servers[leader].role != "leader")
+    return cluster, leader, deaf
+
+
+def test_a_follower_that_cannot_receive_is_said_to_depose_the_next_leader_too():
+    cluster, _, deaf = deposed_by_a_deaf_follower()
     assert why_no_leader(cluster.view) == Mentions(f"{deaf} … can't hear … next leader")
+
+
+def test_nothing_is_predicted_about_the_next_leader_under_a_custom_rule():
+    def start_election(me: NodeState) -> None:
+        election.start_election(me)
+
+    rules = Rules(start_election=start_election)
+    cluster, _, deaf = deposed_by_a_deaf_follower(rules=rules)
+    answer = why_no_leader(cluster.view)
+    assert answer == Mentions(f"{deaf} … can't hear")
+    assert "next leader" not in answer
+
+
+def test_a_candidate_is_not_blamed_for_the_loss_of_a_leader_that_has_no_majority():
+    cluster, leader = led(3, 1)
+    for follower in cluster.followers:
+        cluster.set_link(leader, follower, up=False)
+    cluster.time_out(cluster.followers[0])
+    assert "step down" not in why_no_leader(cluster.view)
+
+
+def test_a_candidate_that_lost_the_election_is_not_said_to_have_a_later_term():
+    cluster = Cluster(size=3, seed=1)
+    cluster.set_link("S1", "S3", up=False)
+    cluster.time_out("S1")
+    cluster.run_for(10)
+    cluster.time_out("S3")
+    cluster.run_until_elected()
+    assert (cluster.servers["S3"].role, cluster.servers["S3"].current_term) == ("candidate", 1)
+    assert not disconnected_candidates(cluster.view)
+
+
+def test_waiting_is_not_called_useless_while_a_link_works_one_way():
+    cluster, leader = led(3, 1)
+    first, second = cluster.followers
+    cluster.partition({leader}, {first}, {second})
+    assert "won't help" in why_no_leader(cluster.view)
+    cluster.set_link(first, second, up=True)
+    assert "won't help" not in why_no_leader(cluster.view)

@@ -3,6 +3,7 @@ random runs.
 """
 
 import re
+from collections.abc import Container
 
 import pytest
 from helpers.answers import answer_to
@@ -18,6 +19,7 @@ from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.state import NodeState
 from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.trace.view import ClusterView, OperationView
+from raftcore.vocabulary.commands import LARGE_BYTES
 from raftcore.vocabulary.errors import ClientNotFound, ConfigError
 from raftcore.vocabulary.events import (
     AppendRefused,
@@ -28,7 +30,9 @@ from raftcore.vocabulary.events import (
     VoteDenied,
 )
 from raftcore.vocabulary.extension_messages import PreVoteReply
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
+    AppendEntries,
     AppendEntriesReply,
     ClientReply,
     RequestVote,
@@ -502,3 +506,58 @@ def test_a_held_request_is_named() -> None:
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
         f"request … S1 … held … message {request} … §8"
     )
+
+
+def test_an_answer_in_flight_needs_no_majority() -> None:
+    cluster = led_by_s1(3)
+    write = cluster.submit("SET x 1", through="S1")
+    run_until_view(
+        cluster, lambda view: any(message.target == "C1" for message in view.messages.values())
+    )
+    answer = why_pending(cluster.view, write)
+    cluster.crash("S2", "S3")
+    assert why_pending(cluster.view, write) == answer
+
+
+def test_a_large_request_may_be_retried_later_than_a_small_one() -> None:
+    cluster = led_by_s1(3)
+    cluster.crash("S3")
+    small = cluster.submit("SET x 1", client="C1", through="S3")
+    large = cluster.submit(f"SET x {'a' * 2 * LARGE_BYTES}", client="C2", through="S3")
+    assert "earliest" not in why_pending(cluster.view, small)
+    assert why_pending(cluster.view, large) == Mentions("C2 … again … earliest")
+
+
+def test_a_custom_rule_that_ignores_a_read_is_not_said_to_wait_for_a_commit() -> None:
+    cluster = Cluster(size=3, seed=1, no_op=False, rules=Rules(answer_read=lambda _me, _: None))
+    leader = cluster.run_until_elected()
+    read = cluster.submit("GET x", through=leader)
+    cluster.run_for(40)
+    answer = why_pending(cluster.view, read)
+    assert answer == Mentions(f"{leader} … received … not answered")
+    assert "committed" not in answer
+
+
+def test_a_read_is_not_said_to_need_a_majority_under_a_custom_quorum() -> None:
+    def everyone(configuration: Configuration, agreeing: Container[str]) -> bool:
+        return all(name in agreeing for name in configuration.all_voters)
+
+    cluster = Cluster(size=3, seed=1, rules=Rules(is_quorum=everyone))
+    leader = cluster.run_until_converged()
+    cluster.crash(cluster.followers[0])
+    read = cluster.submit("GET x", through=leader)
+    cluster.run_for(80)
+    answer = why_pending(cluster.view, read)
+    assert answer == Mentions(f"{leader} … received … not answered")
+    assert "majority" not in answer
+
+
+def test_a_refusal_by_a_custom_rule_is_why_an_entry_is_not_committed() -> None:
+    def refuse(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
+        me.reset_election_timer()
+        return AppendEntriesReply(me.current_term, me.id, False, reason=Reason.LOG_GAP)
+
+    cluster = Cluster(size=2, seed=1, rules=Rules(answer_append_entries=refuse))
+    cluster.time_out("S1")
+    cluster.run_for(100)
+    assert why_not_committed(cluster.view, 1) == Mentions("S2 … refused … prevLogIndex 0")

@@ -6,6 +6,7 @@ from random import Random
 
 import pytest
 from helpers.mentions import Mentions
+from helpers.opaque_raft import OpaqueRaft
 from helpers.seeds import seeds
 
 from raftcore import Cluster
@@ -84,3 +85,17 @@ def test_the_leader_and_its_follower_are_said_to_skip_a_retry():
     *_, of_leader, of_follower = commit_sentences(cluster)
     assert of_leader == Mentions(f"entry {copy_index} … skips … answers C1")
     assert of_follower == Mentions(f"entry {copy_index} … skips")
+
+
+def test_an_opaque_node_is_said_to_skip_a_retry():
+    cluster = Cluster(size=3, seed=1, node=OpaqueRaft)
+    cluster.client().set("route", "")
+    cluster.set_link(cluster.leader, "C1", up=False)
+    write = cluster.submit("APPEND route a")
+    cluster.run_for(100)
+    cluster.heal()
+    write.result()
+    commit = [event for event in cluster.trace if isinstance(event, Committed)][-1]
+    narration = narrate(cluster.trace, cluster.trace.position_at(commit.at_ms))
+    assert narration.text == Mentions(f"{commit.server} skips entry {commit.index} … repeat")
+    assert narration.entry == commit.index

@@ -10,7 +10,7 @@ from helpers.recorded_runs import every_run, run_of
 from raftcore import FIGURE_2, AppendEntries, Cluster
 from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.events import Crashed, Halted, RoleChanged
+from raftcore.vocabulary.events import Committed, Crashed, Halted, RoleChanged
 from widgets.play.notable_events import NotableEvents
 from widgets.views.narration.sentences import narrate
 
@@ -144,3 +144,26 @@ def test_a_late_append_entries_is_said_to_delete_nothing():
     cluster.run_for(1)
     text = narrate(cluster.trace, cluster.trace.position_at(released_ms)).text
     assert text == Mentions(f"{follower} already has … deletes nothing")
+
+
+def test_a_leader_that_commits_several_entries_speaks_of_them_in_the_plural():
+    cluster = Cluster(size=3, seed=1, client_sessions=False)
+    leader = cluster.run_until_converged()
+    for follower in cluster.followers:
+        cluster.set_link(leader, follower, up=False)
+    for client in ("C1", "C2"):
+        cluster.submit("SET x 1", client=client, through=leader)
+    cluster.run_for(40)
+    cluster.heal()
+    cluster.run_until(lambda: cluster.servers[leader].commit_index == 3)
+    text = narrate(cluster.trace, len(cluster.trace)).text
+    assert text == Mentions(f"entries 2–3 … {leader} commits them")
+
+
+def test_a_server_that_lowers_its_commit_index_is_highlighted():
+    cluster = Cluster(size=3, seed=1)
+    cluster.run_until_converged()
+    cluster.trace.emit(Committed(cluster.now_ms + 1, "S2", 0))
+    narration = narrate(cluster.trace, len(cluster.trace))
+    assert narration.text == Mentions("S2 lowers … from 1 to 0")
+    assert narration.servers == ("S2",)

@@ -12,6 +12,7 @@ from helpers.needs import needs_pysyncobj
 from raftcore import Cluster, Config, ReadMode, Recording, Refused, Scenario
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.cluster.client_operation import ClientOperation
+from raftcore.explain.pending import why_gave_up
 from raftcore.nodes import Node, PySyncObj
 from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Cas, Set
 from raftcore.vocabulary.errors import (
@@ -266,3 +267,14 @@ def test_random_numbers_need_little_memory_and_a_fork_finds_each():
     assert used_bytes < 500 * len(draws)
     for at_ms in (1, 311, 312, 313, 999):  # the generator renews its words every 312 draws
         assert cluster.fork(at_ms).client().random.random() == draws[at_ms]
+
+
+def test_without_a_lab_a_client_that_gives_up_gets_only_the_explanation() -> None:
+    cluster = Cluster(3, config=Config(client_limit_ms=500))
+    cluster.crash(cluster.server_ids)
+    operation = cluster.submit("SET x 1", client="C1")
+    cluster.run_for(499)
+    explanation = why_gave_up(cluster.view, "C1")
+    with pytest.raises(UnknownOutcomeError) as raised:
+        operation.result()
+    assert raised.value.__notes__ == [explanation]

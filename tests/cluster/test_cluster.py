@@ -3,8 +3,9 @@
 import pytest
 from helpers.answers import answer_to
 
-from raftcore import PRODUCTION, Cluster, Config, Role
+from raftcore import PRODUCTION, Cluster, Config, Role, Rules
 from raftcore.cluster.scripting import run_until_view
+from raftcore.consensus.state import NodeState
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set
@@ -384,6 +385,20 @@ def test_run_until_elected_passes_over_a_winner_that_nobody_follows() -> None:
     assert cluster.leader is None
     cluster.isolate(winner)
     assert cluster.run_until_elected() == cluster.leader != winner
+
+
+def test_run_until_elected_does_not_return_the_old_leader_if_a_rival_leads_without_votes() -> None:
+    def lead_without_votes(me: NodeState) -> None:
+        me.become_candidate()
+        me.become_leader()
+
+    cluster, _ = led()
+    rival = cluster.followers[0]
+    cluster.swap_rules(Rules(start_election=lead_without_votes), rival)
+    cluster.isolate(rival)
+    with pytest.raises(ConditionNotReached):
+        cluster.run_until_elected(1_000)
+    assert cluster.view.servers[rival].role is Role.LEADER
 
 
 def test_run_until_elected_completes_an_election_that_was_just_won() -> None:

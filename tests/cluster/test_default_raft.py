@@ -70,6 +70,10 @@ def test_lease_reads_warn_only_without_the_guard(reads: ReadMode, read: Callable
         read(Cluster(size=3, config=Config(reads=reads)))
 
 
+def test_a_workload_without_reads_gets_no_warning_about_leases():
+    Cluster(size=3, reads=ReadMode.LEASE).start_workload(read_share=0)  # warnings are errors
+
+
 @pytest.mark.parametrize("config, has_leases", [(Config(), False), (PRODUCTION, True)])
 def test_the_command_bar_says_if_there_are_no_leases(config: Config, has_leases: bool):
     about = {one["text"]: one["about"] for one in examples(Cluster(config=config).view, {})}

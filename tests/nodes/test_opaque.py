@@ -39,6 +39,18 @@ def stores(cluster):
     return [dict(server.encoded_store) for server in cluster.view.servers.values()]
 
 
+def test_full_checks_fall_back_to_the_ordinary_ones():
+    def violations(node, checks):
+        cluster = Cluster(size=3, node=node, checks=checks)
+        cluster.set_timers({"S1": 10, "S2": 10, "S3": 200})
+        cluster.run_for(500)
+        return list(cluster.violations)
+
+    assert not violations(OpaqueRaft, "full")
+    assert violations(VotesTwice, True)
+    assert violations(VotesTwice, "full") == violations(VotesTwice, True)
+
+
 def test_snapshots_and_commands_survive_restarts_and_reach_a_follower():
     cluster = written()
     leader = cluster.leader

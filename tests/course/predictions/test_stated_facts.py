@@ -9,7 +9,7 @@ from random import Random
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import PRODUCTION, Cluster, ControlError
+from raftcore import PRODUCTION, Cluster, ControlError, ReadMode
 from raftcore.checks.linearizability import check
 from raftcore.course.predictions import QUESTIONS, Prediction
 from raftcore.course.predictions.answers import Answer
@@ -109,14 +109,26 @@ def test_the_election_that_a_crashed_leader_won_is_not_asked_about(size: int, se
 @pytest.mark.parametrize("follower_count", [0, 1])
 def test_an_old_leader_in_a_minority_has_too_few_copies(follower_count: int) -> None:
     cluster, old = written(5, 7)
-    cluster.partition([old, *cluster.followers[:follower_count]])
+    neighbours = cluster.followers[:follower_count]
+    cluster.partition([old, *neighbours])
     cluster.submit("SET x 2", through=old)
     cluster.run_for(900)
     answer = ask("late_commitment", cluster)
     assert answer.right == "no"
     assert f"{follower_count + 1} of 5" in answer.remark("yes")
     assert "refuse" not in answer.reason
+    reach = neighbours[0] if neighbours else "no other"
+    assert answer.facts == Mentions(f"{old} … reaches … {reach} … confirmed")
     assert old in ask("leaders_after_split", cluster).remark(1)
+
+
+def test_a_stale_read_is_refused_if_both_leaders_have_the_same_value() -> None:
+    cluster, old = written(5, 7)
+    cluster.run_for(100)
+    cluster.isolate(old)
+    cluster.run_until_elected()
+    with pytest.raises(ControlError, match="missed"):
+        ask("stale_read", cluster)
 
 
 def test_a_stale_read_names_only_cuts_that_exist() -> None:
@@ -244,6 +256,7 @@ def test_an_outage_is_explained_by_the_timer_of_the_winner(seed: int, is_first_c
     answer = ask("outage", cluster)
     vote_ms = answer.right - timers[winner]
     assert answer.reason == Mentions(f"{timers[winner]} ms … {winner} … {vote_ms} ms")
+    assert not answer.is_right(timers[winner]), "the votes take time too"
 
 
 def test_the_question_about_an_old_leaders_command_needs_no_picture():
@@ -254,6 +267,28 @@ def test_the_question_about_an_old_leaders_command_needs_no_picture():
     assert prediction.question.in_words
     assert prediction.answer.facts == Mentions(f"5 voters … {leader} … {follower}")
     assert "commit" not in prediction.answer.facts
+
+
+@pytest.mark.parametrize("check_quorum, role", [(False, "still"), (True, "stepped down")])
+def test_the_student_is_told_whether_the_old_leader_still_leads(check_quorum: bool, role: str):
+    cluster = Cluster(3, check_quorum=check_quorum)
+    leader = cluster.run_until_converged()
+    cluster.isolate(leader)
+    cluster.run_for(700)
+    assert ask("command_for_old_leader", cluster).facts == Mentions(f"{leader} … {role}")
+
+
+@pytest.mark.parametrize(
+    "mode, wrong_count, remark",
+    [(ReadMode.LOG, 0, "like writes"), (ReadMode.READ_INDEX, 3, "no entry")],
+)
+def test_a_student_who_counts_entries_for_the_other_read_mode_is_told_why(
+    mode: ReadMode, wrong_count: int, remark: str
+):
+    cluster = Cluster(3, reads=mode)
+    leader = cluster.run_until_converged()
+    answer = ask("entries_of_reads", cluster)
+    assert remark in answer.remark(cluster.servers[leader].last_index + wrong_count)
 
 
 @pytest.mark.parametrize("seed", range(1, 7))
@@ -282,6 +317,9 @@ def test_a_history_that_is_not_linearizable_is_explained_by_the_order_of_its_ope
             assert named[0].value != named[1].value, text
         else:
             pairs = list(zip(named[::2], named[1::2], strict=True))
+        if "must be written" in text:
+            values = [re.search(r"\b[12]\b", str(operation))[0] for operation in named]
+            assert values == ["1", "2", "2", "1"], text
         assert pairs, text
         assert all(earlier.ended < later.began for earlier, later in pairs), text
     assert Prediction(TEXTS["linearizable"], seed=5).answer.reason == Mentions("writes … C5 … C4")

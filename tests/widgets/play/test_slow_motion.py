@@ -129,10 +129,10 @@ def random_script(cluster: Cluster, seed: int) -> list[object]:
     "seed", [pytest.param(seed, marks=[pytest.mark.slow] * (seed >= 5)) for seed in range(100)]
 )
 def test_a_random_script_gives_the_same_run(seed: int):
-    alone = led_cluster(seed, client_limit_ms=600)
+    alone = led_cluster(seed, client_limit_ms=1_000)
     expected = random_script(alone, seed)
 
-    cluster = led_cluster(seed, client_limit_ms=600)
+    cluster = led_cluster(seed, client_limit_ms=1_000)
     # The test owns the clock, so that the lab adds no time even if this machine stalls.
     with watched_lab(cluster) as lab, simulation_of(cluster).own_clock(), lab.slow_motion():
         lab.speed = FASTEST

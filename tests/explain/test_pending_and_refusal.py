@@ -212,6 +212,38 @@ def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
     assert why_pending(asked, waiting(asked)) == Mentions("request … S1 … flight")
 
 
+def test_an_answer_that_has_just_arrived_needs_no_majority() -> None:
+    cluster = led_by_s1(3, Config(client_sessions=False))
+    cluster.submit("SET x 1", through="S1")
+    run_until_view(
+        cluster, lambda view: any(message.target == "C1" for message in view.messages.values())
+    )
+    cluster.crash("S2")
+    cluster.crash("S3")
+    cluster.run_for(50)
+    for position, event in enumerate(cluster.trace):
+        if isinstance(event, MessageDelivered) and isinstance(event.message, ClientReply):
+            view = cluster.trace.view_after(position + 1)
+    assert why_pending(view, waiting(view)) == "S1's answer has just arrived. §8"
+
+
+@pytest.mark.parametrize("command", ["SET x 1", "GET x"])
+def test_a_majority_that_crashes_after_it_has_replied_is_not_waited_for(command: str) -> None:
+    cluster = led_by_s1(3, Config(client_sessions=False, delay_ms=10))
+    cluster.run_for(100)
+    operation = cluster.submit(command, through="S1")
+    cluster.run_for(25)  # The followers' replies are in flight.
+    cluster.crash("S2")
+    cluster.crash("S3")
+    start = len(cluster.trace)
+    cluster.run_for(20)
+    assert operation.outcome == "ok"
+    for position in range(start, len(cluster.trace)):
+        view = cluster.trace.view_after(position)
+        if view.pending:
+            assert "restart" not in why_pending(view, operation)
+
+
 def test_a_request_to_a_crashed_server() -> None:
     cluster = led_by_s1(3)
     cluster.crash("S3")

@@ -1,11 +1,9 @@
 """A likely guess at a feature that exists gets an error that names the right call."""
 
-import pandas as pd
 import pytest
 
 from raftcore import PRODUCTION, Cluster, ConfigError
 from raftcore.checks import check, history
-from widgets import figures
 
 GUESSES = {
     "cluster.set": "client().set",
@@ -34,12 +32,6 @@ def test_a_wiped_server_is_to_be_replaced_by_a_new_one():
     cluster.wipe(name)
     cluster.restart(name)
     assert "create_server" in str(cluster.violations[0])
-
-
-def test_a_sweep_says_that_it_takes_one_column():
-    table = pd.DataFrame({"loss": [0.0], "p50": [60], "p99": [113]})
-    with pytest.raises(ConfigError, match="one name"):
-        figures.sweep(table, x="loss", y=["p50", "p99"])
 
 
 @pytest.mark.parametrize("clock_rate, unchecked_count", [(1, 0), (0.1, 1)])

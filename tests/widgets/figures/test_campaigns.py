@@ -19,11 +19,57 @@ TABLE = pd.DataFrame(
 )
 
 
-def test_sweep_shows_mean_and_range():
-    (line,) = sweep(TABLE, "size", "waited_ms").data
+def lines_of(figure):
+    """The traces of a sweep, without those of its single runs."""
+    return [trace for trace in figure.data if trace.showlegend is not False]
+
+
+def test_sweep_shows_the_mean_and_the_single_runs():
+    line, dots = sweep(TABLE, "size", "waited_ms").data
     assert (list(line.x), list(line.y)) == ([3, 5], [49.5, 149.5])
-    assert line.error_y.array == pytest.approx([49.5, 49.5])
-    assert [one.name for one in sweep(TABLE, "size", "waited_ms", by="kind").data] == ["a", "b"]
+    assert (list(dots.x), list(dots.y)) == (list(TABLE["size"]), list(TABLE["waited_ms"]))
+    a, b, dots_a, dots_b = sweep(TABLE, "size", "waited_ms", by="kind").data
+    assert (a.name, b.name) == ("a", "b")
+    assert dots_a.marker.color == a.line.color != b.line.color == dots_b.marker.color
+
+
+@pytest.mark.parametrize(
+    "count, t",
+    {2: 12.706, 3: 4.303, 4: 3.182, 5: 2.776, 6: 2.571, 10: 2.262, 31: 2.042, 1_001: 1.962}.items(),
+)
+def test_the_interval_of_a_mean_agrees_with_a_table_of_students_t(count, t):
+    table = pd.DataFrame({"size": 3, "measure": np.arange(count) ** 2})
+    bars = sweep(table, "size", "measure").data[0].error_y
+    half_width = t * table["measure"].sem()
+    assert [*bars.array, *bars.arrayminus] == pytest.approx([half_width] * 2, rel=0.002)
+
+
+@pytest.mark.parametrize("y", ["waited_ms", "split"])
+def test_sweep_says_how_many_runs_each_point_has(y):
+    figure = sweep(TABLE[:137], "size", y)
+    assert list(figure.data[0].customdata) == [100, 37]
+    assert "37 to 100 runs" in figure.layout.title.subtitle.text
+
+
+def test_a_point_with_many_runs_does_not_enlarge_the_figure():
+    table = pd.DataFrame({"size": [3] * 4 + [5] * 50_000, "measure": np.arange(50_004.0)})
+    figure = sweep(table, "size", "measure")
+    assert list(figure.data[1].y) == [0, 1, 2, 3]
+    assert len(figure.to_json()) < 10_000
+
+
+@pytest.mark.parametrize("by", [None, "kind"])
+def test_several_measures_are_drawn_as_each_is_alone(by):
+    table = TABLE.assign(measure=TABLE["waited_ms"].where(TABLE["size"] == 3), never=np.nan)
+    measures = ["waited_ms", "measure", "never", "split"]
+    figure = sweep(table, "size", measures, by)
+    alone = [line for y in measures for line in lines_of(sweep(table, "size", y, by))]
+    for line, expected in zip(lines_of(figure), alone, strict=True):
+        assert (line.x, line.y, line.error_y) == (expected.x, expected.y, expected.error_y)
+    assert len({line.name for line in lines_of(figure)}) == len(alone)
+    assert figure.layout.showlegend
+    with pytest.raises(ConfigError):
+        sweep(table, "size", [])
 
 
 def test_sweep_shows_a_share_with_its_confidence_interval():
@@ -57,7 +103,7 @@ def test_random_points_and_runs_without_a_value_are_shown_as_they_are():
             "size": [5, 3, 3, 5],
         }
     )
-    (line,) = sweep(table, "loss", "latency_ms").data
+    (line,) = lines_of(sweep(table, "loss", "latency_ms"))
     assert list(line.x) == [0.1, 0.5]
     assert [
         (one.name, one.y[-1])
@@ -93,7 +139,12 @@ def test_only_numbers_are_joined_by_a_line():
 
 def test_sweep_has_a_line_for_each_combination_of_several_columns():
     figure = sweep(TABLE, "size", "waited_ms", by=["kind", "split"])
-    assert [line.name for line in figure.data] == ["a, False", "b, False", "a, True", "b, True"]
+    assert [line.name for line in lines_of(figure)] == [
+        "a, False",
+        "b, False",
+        "a, True",
+        "b, True",
+    ]
     assert (list(figure.data[2].x), list(figure.data[2].y)) == ([5], [124])
     assert figure.layout.legend.title.text == "kind, split"
 
@@ -124,12 +175,11 @@ def test_sweep_claims_no_range_for_one_run(values, by, has_range):
 
 
 @pytest.mark.parametrize("usual, rare, mean", [(1, 0.6, 0.99), (10, 410, 20), (0.1, 0.1, 0.1)])
-def test_one_run_in_forty_shows_in_the_line_and_the_range(usual, rare, mean):
+def test_one_run_in_forty_shows_in_the_line_and_as_a_dot(usual, rare, mean):
     table = pd.DataFrame({"size": 3, "measure": [rare] + [usual] * 39})
-    (line,) = sweep(table, "size", "measure").data
+    line, dots = sweep(table, "size", "measure").data
     assert line.y == pytest.approx([mean])
-    assert line.y - line.error_y.arrayminus == pytest.approx([min(usual, rare)])
-    assert line.y + line.error_y.array == pytest.approx([max(usual, rare)])
+    assert rare in dots.y
 
 
 @pytest.mark.parametrize("sizes", [[3], [3, 4], [3, 5, 7], [3.0, 5.0], range(1, 10)])
@@ -182,7 +232,7 @@ def test_only_constant_delays_are_drawn_to_scale(delays, positions):
 
 def test_equal_series_do_not_hide_each_other():
     table = pd.DataFrame(grid(kind=list("abcde"), size=[3, 5], cost=[1, 2]))
-    swept_lines = sweep(table, "size", "cost", by="kind").data
+    swept_lines = lines_of(sweep(table, "size", "cost", by="kind"))
     for lines in (swept_lines, distributions(table, "cost", by="kind").data):
         assert len({line.line.dash for line in lines}) == 5
         assert lines[0].line.dash == "solid"

@@ -1,5 +1,6 @@
 """The servers and their stores at one moment, or on a regular grid of time."""
 
+from collections.abc import Iterable
 from typing import Any
 
 import numpy as np
@@ -7,6 +8,7 @@ import pandas as pd
 
 from raftcore._support.reprs import short_repr
 from raftcore.recording.event_rows import Array
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.times import MAX_ERROR_MS, RELATIVE_ERROR, is_later, is_same_time
@@ -41,8 +43,7 @@ def moments(at_ms: float | None, every_ms: float | None, now_ms: float) -> Array
 
 def sample(table: pd.DataFrame, times_ms: Array, order: list[str]) -> pd.DataFrame:
     """Repeat each row for every one of these times in its interval [from_ms, to_ms)."""
-    # A time includes the events that it misses only by a rounding error.
-    latest_ms = times_ms + np.minimum(times_ms * RELATIVE_ERROR, MAX_ERROR_MS)
+    latest_ms = _with_tolerance(times_ms)
     first_moments = latest_ms.searchsorted(table["from_ms"])
     counts = latest_ms.searchsorted(table["to_ms"].fillna(np.inf)) - first_moments
     # With counts [2, 0, 3], `rows` is [0, 0, 2, 2, 2] and `repetition` is [0, 1, 0, 1, 2].
@@ -53,9 +54,26 @@ def sample(table: pd.DataFrame, times_ms: Array, order: list[str]) -> pd.DataFra
     return samples.sort_values(["at_ms", *order], key=_sort_keys, ignore_index=True)
 
 
+def _with_tolerance(times_ms: Array) -> Array:
+    """A time includes the events that it misses only by a rounding error."""
+    latest_ms: Array = times_ms + np.minimum(times_ms * RELATIVE_ERROR, MAX_ERROR_MS)
+    return latest_ms
+
+
 def _sort_keys(column: "pd.Series[Any]") -> "pd.Series[Any]":
     """Put S10 after S9."""
     return column.str[1:].astype(int) if column.name == "server" else column
+
+
+def with_learners(
+    states: pd.DataFrame, changes: Iterable[tuple[float, ServerId, bool]]
+) -> pd.DataFrame:
+    """Add `learner`. As a column of `servers`, it would split the rows of that stable table."""
+    latest_ms = _with_tolerance(states["at_ms"].to_numpy())
+    table = states.assign(learner=False)
+    for at_ms, server, is_learner in changes:
+        table.loc[(table["server"] == server) & (latest_ms >= at_ms), "learner"] = is_learner
+    return table
 
 
 def with_lag(states: pd.DataFrame) -> pd.DataFrame:

@@ -8,7 +8,7 @@ A "position" is an event's place in the trace. A server's "code" is its index in
 `rows.words("server")`.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import numpy as np
@@ -30,6 +30,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Role, ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.regions import region_of
 
 ROLES = (*(role.value for role in Role), "down")
@@ -74,28 +75,49 @@ INITIAL_STATE = {"alive": 1, "member": 1}
 """The fields that don't start at 0. All are integers: 1 is True, and a role indexes ROLES."""
 
 
-def _membership_changes(rows: EventRows) -> Iterator[tuple[int, int, bool]]:
-    """Each change of `member`: the position of its event, the server's code, and the new value.
+def _membership_changes(
+    rows: EventRows, is_included: Callable[[ServerId, Configuration], bool]
+) -> Iterator[tuple[int, ServerId, bool]]:
+    """Each change of `is_included`, which is False at first: its position, server and new value.
 
-    The latest leader decides, since a removed server may never receive the entry that removes it.
-    Until there is a leader, each server's own configuration decides whether it is a member.
+    The latest leader's configuration decides, since a removed server may never receive the entry
+    that removes it. Until there is a leader, each server's own configuration decides.
     """
-    members_at: dict[ServerId, tuple[ServerId, ...]] = {}
-    outsiders: set[ServerId] = set()
+    configurations: dict[ServerId, Configuration] = {}
+    included: set[ServerId] = set()
     leader: ServerId | None = None
     term = 0
     for position, event in rows.events(ev.ConfigurationChanged, ev.Created, ev.RoleChanged):
         if type(event) is ev.ConfigurationChanged:
-            members_at[event.server] = event.configuration.members
+            configurations[event.server] = event.configuration
         elif type(event) is ev.Created:
-            members_at[event.server] = ()
+            configurations[event.server] = Configuration()
         elif event.role is LEADER and event.term >= term:
             leader = event.server
             term = event.term
-        previous_outsiders = outsiders
-        outsiders = {name for name in members_at if name not in members_at.get(leader or name, ())}
-        for name in sorted(previous_outsiders ^ outsiders):
-            yield position, rows.words("server").index(name), name not in outsiders
+        previously_included = included
+        included = {
+            name
+            for name in configurations
+            if is_included(name, configurations.get(leader or name, Configuration()))
+        }
+        for name in sorted(previously_included ^ included):
+            yield position, name, name in included
+
+
+def _member_changes(rows: EventRows) -> Iterator[tuple[int, int, bool]]:
+    """Each change of `member`: the position of its event, the server's code, and the new value."""
+    changes = _membership_changes(rows, lambda name, cluster: name not in cluster.members)
+    for position, name, is_outsider in changes:
+        yield position, rows.words("server").index(name), not is_outsider
+
+
+def learner_changes(rows: EventRows) -> Iterator[tuple[float, ServerId, bool]]:
+    """Each time that a server became a learner (True), or ceased to be one."""
+    times_ms = rows.numbers("at_ms")
+    changes = _membership_changes(rows, lambda name, cluster: name in cluster.learners)
+    for position, name, is_learner in changes:
+        yield times_ms[position], name, is_learner
 
 
 class _Changes:
@@ -114,7 +136,7 @@ class _Changes:
         event_servers = rows.codes("server")[event_positions]
         # One event can change `member` of several servers, so each such change gets an extra row.
         # The stable sort puts those after the event's own row, which is the one that `set` finds.
-        member_rows = np.array(list(_membership_changes(rows)), dtype=np.int64).reshape(-1, 3)
+        member_rows = np.array(list(_member_changes(rows)), dtype=np.int64).reshape(-1, 3)
         member_positions, member_servers, is_member = member_rows.T
         positions = np.concatenate([event_positions, member_positions])
         order = np.argsort(positions, kind="stable")

@@ -42,7 +42,7 @@ def check_server_rows(cluster: Cluster) -> None:
         assert [getattr(server, column) for column in STATE] == state, (at_ms, name)
     assert cluster.followers == ClusterState(cluster.view).followers
 
-    rows = cluster.recording.servers_at().drop(columns=["at_ms", "leader", "lag"])
+    rows = cluster.recording.servers_at().drop(columns=["at_ms", "leader", "lag", "learner"])
     pd.testing.assert_frame_equal(cluster.servers.to_pandas(), rows)
 
 

@@ -247,7 +247,7 @@ def test_each_table_becomes_a_parquet_file(made, tmp_path, subtests: pytest.Subt
     run.save_tables(tmp_path / "new" / "folder")
     run.save_tables(tmp_path / "new" / "folder")  # over the old ones
     assert {path.name for path in (tmp_path / "new" / "folder").iterdir()} == {
-        f"{name}.parquet" for name in TABLES
+        f"{name}.parquet" for name in (*TABLES, "parameters")
     }
     for name in TABLES:
         with subtests.test(name):

@@ -78,6 +78,7 @@ def test_each_moment_equals_its_view(seed: int) -> None:
         }
         if view.leader and view.servers[view.leader].current_term == states["term"].max():
             assert set(states.query("member")["server"]) == set(view.configuration.members)
+            assert set(states.query("learner")["server"]) == set(view.configuration.learners)
         assert {row[1:4] for row in stores if row[0] == at_ms} == {
             (it.id, key, decode_value(text))
             for it in servers
@@ -132,6 +133,21 @@ def test_only_members_lag_even_if_a_removed_server_never_learns_of_it() -> None:
     assert set(states.index[~states["member"]]) == {removed, outsider}
     assert states["lag"].notna().equals(states["member"])
     assert run.servers_at(every_ms=50)["lag"].max() < 10
+
+
+def test_a_server_is_a_learner_while_it_is_a_member_without_a_vote() -> None:
+    cluster = Cluster(size=3, seed=1)
+    cluster.run_until_converged()
+    voters = list(cluster.server_ids)
+    new = cluster.create_server()
+    for is_voter, learners in [(False, [new]), (True, []), (False, [new]), (False, [])]:
+        cluster.change_membership([*voters, new] if is_voter else voters, learners=learners)
+        cluster.run_for(1_000)
+        assert list(cluster.recording.servers_at().query("learner")["server"]) == learners
+    states = cluster.recording.servers_at(every_ms=5)
+    assert set(states.query("learner")["server"]) == {new}
+    for at_ms, is_learner in plain(states[states["server"] == new][["at_ms", "learner"]]):
+        assert is_learner == (new in cluster.trace.view_at(at_ms).configuration.learners)
 
 
 def test_lost_messages_cause_no_outage_but_a_gap_between_commits() -> None:

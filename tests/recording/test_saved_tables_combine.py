@@ -67,7 +67,7 @@ def folders(tmp_path_factory: pytest.TempPathFactory) -> list[Path]:
     return folders
 
 
-@pytest.mark.parametrize("name", TABLES)
+@pytest.mark.parametrize("name", [*TABLES, "parameters"])
 def test_a_table_has_the_same_types_in_every_run(name: str, folders: list[Path]) -> None:
     files = [str(folder / f"{name}.parquet") for folder in folders]
     tables = list(map(pd.read_parquet, files))
@@ -102,3 +102,11 @@ def test_parameters_have_the_same_types_however_a_number_was_written() -> None:
     cluster.start_nemesis(every_ms=1_000, duration_ms=100, leader_share=1)
     types = {name: type(value) for name, value in Cluster().recording.parameters.items()}
     assert {name: type(value) for name, value in cluster.recording.parameters.items()} == types
+
+
+@pytest.mark.parametrize("seed", [7, -(2**63), 2**63, 2**200])
+def test_the_saved_tables_include_the_parameters(seed: int, tmp_path: Path) -> None:
+    run = Cluster(size=3, seed=seed, loss=0.1).recording
+    run.save_tables(tmp_path)
+    [row] = pd.read_parquet(tmp_path / "parameters.parquet").to_dict("records")
+    assert row | {"seed": int(row["seed"])} == run.parameters

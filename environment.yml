@@ -25,6 +25,7 @@ dependencies:
   - pyyaml>=6
   - jinja2>=3.0.3
   - psutil>=6
+  - matplotlib-base>=3.10.7  # matplotlib without Qt
   - pytest>=9
   - pytest-xdist>=3.8
   - hypothesis>=6.100

@@ -7,6 +7,7 @@ import tomllib
 from importlib.metadata import PackageNotFoundError, distribution, packages_distributions
 from itertools import chain
 
+import pandas as pd
 import pytest
 import yaml
 from helpers.paths import ROOT
@@ -97,6 +98,7 @@ def test_conda_environment_has_the_same_dependencies_and_bounds():
     packages = by_name(
         [line for line in from_conda + last["pip"] if re.split("[<>=]", line)[0] not in own]
     )
+    packages["matplotlib"] = packages.pop("matplotlib-base")
     extras = {name: EXTRAS[name] for name in ("pytest-xdist", "hypothesis")}
 
     assert {name: str(need.specifier) for name, need in packages.items()} == {
@@ -155,3 +157,7 @@ def test_each_pin_is_a_name_and_a_version():
 
 def test_the_lab_comes_with_the_five_packages_that_were_asked_for():
     assert {"jupyterlab", "ipywidgets", "pandas", "plotly", "pytest"} <= RUNTIME.keys()
+
+
+def test_the_lab_comes_with_the_library_that_pandas_plots_with():
+    assert pd.get_option("plotting.backend") in RUNTIME

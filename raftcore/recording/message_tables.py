@@ -88,13 +88,13 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     to_ms = np.where(has_ended, at_ms[ends], np.nan)
     columns |= interval_columns(columns["sent_at_ms"], to_ms, rows.now_ms)
     columns["flight_ms"] = np.where(has_ended & ~is_dropped, columns["duration_ms"], np.nan)
-    is_append = _is_kind(rows, sent_positions, AppendEntries)
+    is_append = is_kind(rows, sent_positions, AppendEntries)
     columns["prev_log_index"] = NullableIntegers(rows.numbers("index")[sent_positions], is_append)
     columns["answer"] = _append_answers(rows, sent_positions)
     return to_frame(MESSAGES, columns | _opaque_columns(rows, sent_positions))
 
 
-def _is_kind(rows: EventRows, sent_positions: Array, kind: type[Message]) -> Array:
+def is_kind(rows: EventRows, sent_positions: Array, kind: type[Message]) -> Array:
     """Which of the messages that were sent at these positions are of this kind."""
     matches = np.array([word == kind.__name__ for word in rows.words("what")], dtype=bool)
     return matches.take(rows.codes("what")[sent_positions])
@@ -102,7 +102,7 @@ def _is_kind(rows: EventRows, sent_positions: Array, kind: type[Message]) -> Arr
 
 def _append_answers(rows: EventRows, sent_positions: Array) -> CategoryValues:
     """Whether each AppendEntriesReply accepts its request. No stored column says this."""
-    is_reply = _is_kind(rows, sent_positions, AppendEntriesReply)
+    is_reply = is_kind(rows, sent_positions, AppendEntriesReply)
     events = rows.events_at(ev.MessageSent, sent_positions[is_reply])
     codes = np.full(len(sent_positions), -1, dtype=np.int8)
     codes[is_reply] = [event.message.success for event in events]
@@ -111,7 +111,7 @@ def _append_answers(rows: EventRows, sent_positions: Array) -> CategoryValues:
 
 def _opaque_columns(rows: EventRows, sent_positions: Array) -> dict[str, CategoryValues]:
     """The labels and fields of the messages that were sent at these positions."""
-    opaque_rows = _is_kind(rows, sent_positions, Opaque)
+    opaque_rows = is_kind(rows, sent_positions, Opaque)
     messages = [
         event.message for event in rows.events_at(ev.MessageSent, sent_positions[opaque_rows])
     ]

@@ -138,8 +138,8 @@ def test_a_long_search_for_the_leader_of_a_large_cluster_comes_with_a_warning():
         availability(cluster)
 
 
-@pytest.mark.parametrize("size, silent_count", [(15, 0), (15, 2), (9, 4)])
-def test_a_short_search_or_a_small_cluster_gives_no_warning(size: int, silent_count: int, recwarn):
+@pytest.mark.parametrize("size, silent_count", [(15, 0), (15, 2), (5, 2)])
+def test_a_short_search_gives_no_warning(size: int, silent_count: int, recwarn):
     cluster = Cluster(size=size)
     for name in cluster.server_ids[:silent_count]:
         cluster.crash(name)

@@ -47,6 +47,7 @@ def test_measures_of_a_run_in_which_the_leader_crashed():
     assert measures.traffic(run)["messages_per_command"] > 2
 
 
+@pytest.mark.filterwarnings("ignore:.* the clients' own time")  # true with loss
 def test_throughput_is_the_same_without_a_trace():
     run, untraced = (
         with_a_crash(3, clients=None, loss=0.1, trace=trace) for trace in (True, False)
@@ -155,7 +156,7 @@ def test_a_recording_is_measured_like_its_cluster():
             "'run.parquet'.*cluster or a recording",
         ),
         (lambda: downtime(3), "3 is not a run"),
-        (lambda: measures.throughput(None), "None is not a cluster"),
+        (lambda: measures.throughput(None), "None is not a run"),
         (lambda: earliest_timeout("4"), "servers='4' must be a whole number"),
         (lambda: expected_downtime(5, 4, "0.1"), "latency='0.1' must be a fraction"),
     ],
@@ -202,7 +203,7 @@ def test_commands_that_wait_at_their_client_count_for_latency_and_as_unanswered(
 
 
 @pytest.mark.slow
-@pytest.mark.filterwarnings("ignore:Most of this latency")
+@pytest.mark.filterwarnings("ignore:.* the clients' own time")
 def test_on_a_lossy_network_the_unanswered_share_is_that_of_all_submitted_commands():
     with pytest.warns(UserWarning, match="clients=5"):
         run = under_load(0, loss=0.3, clients=5)

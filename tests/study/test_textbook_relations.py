@@ -52,6 +52,7 @@ def means(run=under_load, run_ms=2_000, **options) -> pd.Series:
 
 
 @pytest.mark.parametrize("networks", WORSENING_NETWORKS.values(), ids=WORSENING_NETWORKS)
+@pytest.mark.filterwarnings("ignore:.* the clients' own time")  # true with loss
 def test_a_worse_network_improves_nothing(networks):
     for better, worse in pairwise(means(**network) for network in networks):
         for name in ("throughput", "availability"):
@@ -61,6 +62,7 @@ def test_a_worse_network_improves_nothing(networks):
 
 
 @pytest.mark.parametrize("network", [*WORSENING_NETWORKS["loss"], WORSENING_NETWORKS["delay"][-1]])
+@pytest.mark.filterwarnings("ignore:.* the clients' own time")  # true with loss
 def test_throughput_does_not_exceed_the_offered_load(network):
     figures = means(**network)
     assert figures["throughput"] <= 1.1 * 50
@@ -89,7 +91,7 @@ def test_leases_answer_as_many_commands_as_the_log_but_sooner_and_with_fewer_mes
         assert lease[name] < 0.7 * log[name], name
 
 
-@pytest.mark.filterwarnings("ignore:Most of this latency", "ignore:answered_in_time leaves")
+@pytest.mark.filterwarnings("ignore:answered_in_time leaves")
 def test_under_overload_throughput_stays_flat_and_latency_grows_with_the_run():
     # One entry in each round trip makes about 30 a second.
     bottleneck = {"max_entries_per_message": 1, "max_messages_in_flight": 1, "commands_per_s": 100}

@@ -1,0 +1,63 @@
+"""`operations` splits each latency into four parts."""
+
+from pathlib import Path
+
+import pytest
+from helpers.latency_parts import PARTS, check_latency_parts
+from helpers.mixes import Mix, MixedRun
+from helpers.seeds import seeds
+
+from raftcore import Cluster, Recording
+
+KEPT_RECORDINGS = sorted(Path(__file__).parents[1].glob("cluster/written_by_*/*.parquet"))
+
+
+def test_a_run_with_loss_and_a_crash_has_all_parts_also_in_a_file(tmp_path: Path):
+    cluster = Cluster(size=3, seed=1, loss=0.1)
+    cluster.start_workload(rate=50)
+    cluster.run_for(1_000)
+    cluster.crash(cluster.leader or cluster.run_until_elected())
+    cluster.run_for(1_500)
+    cluster.recording.save(tmp_path / "run.parquet")
+    loaded = Recording.load(tmp_path / "run.parquet")
+    check_latency_parts(loaded)
+    assert (loaded.operations[PARTS].max() > 0).all()
+    assert loaded.operations[PARTS].equals(cluster.recording.operations[PARTS])
+
+
+def test_a_slow_answer_counts_in_full_although_the_client_retried():
+    cluster = Cluster(size=3, seed=1, delay_ms=90, election_timeout_ms=(1_000, 2_000))
+    cluster.client().set("x", 1)
+    cluster.client().set("x", 2)
+    last = cluster.recording.operations.iloc[-1]
+    assert last["attempts"] > 1
+    assert last["answer_ms"] == pytest.approx(last["latency_ms"])
+
+
+def test_an_attempt_that_a_crash_destroyed_is_not_the_answered_one():
+    cluster = Cluster(size=1, delay_ms=10, sync_ms=20)
+    cluster.client().set("x", 1)
+    write = cluster.submit("SET x 2")
+    cluster.run_for(15)
+    cluster.crash("S1")
+    cluster.run_for(1_000)
+    cluster.restart("S1")
+    write.result()
+    last = cluster.recording.operations.iloc[-1]
+    assert last["answer_ms"] < 100
+    assert last["outage_ms"] > 1_000
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore::UserWarning")
+@pytest.mark.parametrize("seed", seeds(12, weekly=200))
+def test_the_parts_add_up_in_random_mixes(seed: int):
+    check_latency_parts(MixedRun(Mix(seed)).cluster.recording)
+
+
+@pytest.mark.filterwarnings("ignore::UserWarning")  # some would now replay differently
+@pytest.mark.parametrize(
+    "path", KEPT_RECORDINGS, ids=lambda path: f"{path.parent.name}/{path.stem}"
+)
+def test_the_parts_add_up_in_the_recordings_of_earlier_releases(path: Path):
+    check_latency_parts(Recording.load(path))

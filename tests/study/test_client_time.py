@@ -1,0 +1,76 @@
+"""Measures warn if a figure is mostly the clients' own time. Any other warning fails a test."""
+
+from itertools import permutations
+from pathlib import Path
+
+import pytest
+from helpers.latency_parts import PARTS
+from helpers.samples import sample
+
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Recording
+from raftcore.study import availability, client_latency, throughput, under_load
+
+
+def measure_all(cluster: Cluster) -> None:
+    for measure in (availability, client_latency, throughput):
+        measure(cluster)
+
+
+@pytest.mark.parametrize("measure", [client_latency, throughput])
+def test_clients_that_mostly_repeat_lost_messages_cause_a_warning(measure):
+    cluster = under_load(0, size=3, loss=0.3, always_busy=True, run_ms=3_000)
+    with pytest.warns(UserWarning, match="retry_ms") as caught:
+        measure(cluster)
+    assert [warning.filename for warning in caught] == [__file__]
+
+
+def test_loss_between_servers_is_not_the_clients_time():
+    cluster = under_load(0, size=3, always_busy=True, run_ms=1)
+    for source, target in permutations(cluster.servers, 2):
+        cluster.set_link(source, target, loss=0.3)
+    cluster.run_for(1_000)
+    measure_all(cluster)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", sample(range(60), every=5))
+def test_a_healthy_run_and_a_plain_crash_of_the_leader_cause_no_warning(seed: int):
+    load = [{}, {"always_busy": True}, {"commands_per_s": 20, "read_share": 0.5}][seed % 3]
+    config = [FIGURE_2, PRODUCTION][seed // 2 % 2]
+    cluster = under_load(seed, size=[3, 5][seed % 2], config=config, run_ms=1_000, **load)
+    measure_all(cluster)
+    cluster.crash(cluster.leader)
+    cluster.run_for(2_000)
+    measure_all(cluster)
+
+
+@pytest.mark.filterwarnings("ignore:.*clients=")
+@pytest.mark.parametrize("clients", [None, 10])
+def test_the_queues_of_an_overloaded_raft_are_not_blamed_on_the_clients(clients):
+    load = {"commands_per_s": 60, "value_bytes": 2_000, "clients": clients}
+    cluster = under_load(1, size=3, bandwidth_mbps=1, run_ms=3_000, **load)
+    latency = client_latency(cluster)
+    assert latency["queue_ms"] > latency["answer_ms"]
+    throughput(cluster)
+
+
+def test_client_latency_has_the_parts_and_tells_reads_from_writes():
+    cluster = under_load(1, size=3, reads="lease", read_share=0.5, always_busy=True, run_ms=300)
+    latency = client_latency(cluster)
+    assert latency["read_p50_ms"] < 0.7 * latency["write_p50_ms"]
+    assert latency["read_p50_ms"] < sum(latency[part] for part in PARTS) < latency["write_p50_ms"]
+
+
+def test_throughput_builds_no_tables_for_a_healthy_run(monkeypatch):
+    cluster = under_load(1, size=3, always_busy=True, run_ms=100)
+    monkeypatch.delattr(Recording, "_build")
+    assert throughput(cluster)["answered_per_s"] > 0
+
+
+@pytest.mark.parametrize("has_workload", [True, False])
+def test_a_loaded_recording_has_the_throughput_of_its_cluster(has_workload: bool, tmp_path: Path):
+    cluster = under_load(1, size=3, run_ms=300) if has_workload else Cluster(size=3)
+    cluster.crash(cluster.leader or cluster.run_until_elected())
+    cluster.run_for(1_500)
+    cluster.recording.save(tmp_path / "run.parquet")
+    assert throughput(Recording.load(tmp_path / "run.parquet")) == throughput(cluster)

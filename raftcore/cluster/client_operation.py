@@ -35,7 +35,7 @@ class ClientOperation:
 
     Its attributes are the columns of its row in `run.operations` at this moment, with None for a
     missing value. Only `value` is left out, since it would be mistaken for the `result()`. Regions
-    are only in the table, as are `answered_by` and the parts of the latency.
+    and `answered_by` are only in the table, as are the parts of the latency.
 
     `index`, `read_index`, `took_effect` and `changes` come from the cluster's checks, since a
     client may never learn them. They raise ControlError with `checks=False` or `trace=False`.

@@ -19,7 +19,7 @@ def latency_parts(
 
     def uptime_ms(times_ms: "pd.Series[float]") -> "pd.Series[float]":
         downtime_ms = np.interp(times_ms, np.append(0, bounds_ms), np.append(0, steps_ms).cumsum())
-        return times_ms - downtime_ms
+        return times_ms.sub(pd.Series(downtime_ms, dtype=float))
 
     attempts_ms = _answered_attempts_ms(rows)
     commands = zip(operations["client"], operations["sequence_num"], strict=True)

@@ -17,7 +17,7 @@ from raftcore.course import Report
 from raftcore.vocabulary.public import public_members
 
 OTHER_WORDS = {
-    "ClientOperation": {"answered_by", "value", "answer_ms", "outage_ms", "queue_ms", "retry_ms"},
+    "ClientOperation": {"answered_by", "value"},
     "Cluster": {"regions"},
     "Config": {"heal"},
     "LiveClient": {"client_limit_ms"},

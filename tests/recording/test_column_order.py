@@ -4,6 +4,7 @@ from operator import attrgetter
 
 import pandas as pd
 import pytest
+from helpers.latency_parts import PARTS
 from helpers.three_regions import led_from_us
 
 from raftcore import Cluster
@@ -56,9 +57,10 @@ def test_a_log_begins_with_its_commands(cluster: Cluster) -> None:
 
 @pytest.mark.parametrize("name", ["operations", "entries"])
 def test_a_notebook_folds_only_empty_or_repeated_columns(cluster: Cluster, name: str) -> None:
+    # The parts of a latency are details, for which a notebook's 20 columns have no room.
     table = getattr(cluster.recording, name)
     with pd.option_context("display.max_columns", 20):
         html = table._repr_html_()
     shown = [table[column] for column in table if f"<th>{column}</th>" in html]
-    for column in table.dropna(axis="columns", how="all"):
+    for column in table.dropna(axis="columns", how="all").columns.difference(PARTS):
         assert any(table[column].equals(values) for values in shown), column

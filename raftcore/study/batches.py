@@ -6,7 +6,6 @@ the pickled Trial (trial.py), which holds the user's functions.
 
 import os
 import platform
-import warnings
 from collections.abc import Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future, wait
 from functools import cache, partial
@@ -16,7 +15,7 @@ from secrets import token_hex
 
 from msgspec import Struct
 
-from raftcore.study.trial import BatchResult, Job, Row, RunWarning, run_batch, run_batch_in_worker
+from raftcore.study.trial import BatchResult, Job, Row, run_batch, run_batch_in_worker
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.workers import LocalProcesses
 
@@ -50,7 +49,6 @@ class JobQueue:
         )
         self._pending_batches: dict[Future[BatchResult], _Batch] = {}
         self._batch_size = 1
-        self._given_warnings: set[RunWarning] = set()
 
     def results(self, jobs: Iterable[Job]) -> Iterator[Row]:
         """Yield the row of each job as soon as it is ready.
@@ -95,15 +93,7 @@ class JobQueue:
         seconds = max(result.seconds, 1e-6)  # a coarse clock may have measured 0
         ideal_size = int(BATCH_S * len(batch.jobs) / seconds)
         self._batch_size = max(1, min(ideal_size, MAX_BATCH))
-        self._warn_once(result.warnings)
         return result.rows
-
-    def _warn_once(self, run_warnings: Iterable[RunWarning]) -> None:
-        for text, category in run_warnings:
-            if (text, category) not in self._given_warnings:
-                self._given_warnings.add((text, category))
-                # The user's line is above `_finish`, `results`, `campaign` and its wrapper.
-                warnings.warn(text, category, stacklevel=6)
 
     def _retry(self, batch: _Batch, error: Exception) -> Iterable[Row]:
         """Try each job alone, so that only the one that ends its worker is lost."""

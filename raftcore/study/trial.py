@@ -46,12 +46,14 @@ class Row(Struct, frozen=True):
         measures: What the measures returned, or None after an exception.
         failure: The text of the exception or of the first violation, if there was one.
         scenario: The JSON of a scenario that reproduces the failure.
+        warnings: The run's warnings, if it ran in a worker process.
     """
 
     job: Job
     measures: dict[str, Value] | None = None
     failure: str | None = None
     scenario: str | None = None
+    warnings: tuple[RunWarning, ...] = ()
 
 
 class Trial(Struct, frozen=True):
@@ -177,11 +179,10 @@ def _scenario(cluster: Cluster | None) -> str | None:
 
 
 class BatchResult(Struct, frozen=True):
-    """The rows of a batch, the wall-clock time that it took, and the warnings to pass on."""
+    """The rows of a batch, and the wall-clock time that it took."""
 
     rows: list[Row]
     seconds: float
-    warnings: tuple[RunWarning, ...] = ()
 
 
 def run_batch(packed_trial: bytes, jobs: tuple[Job, ...], _nonce: str) -> BatchResult:
@@ -195,12 +196,18 @@ def run_batch(packed_trial: bytes, jobs: tuple[Job, ...], _nonce: str) -> BatchR
     return BatchResult([trial(job) for job in jobs], watch.seconds)
 
 
-def run_batch_in_worker(packed_trial: bytes, jobs: tuple[Job, ...], nonce: str) -> BatchResult:
-    """Like `run_batch`, but return the warnings instead of printing them. Not safe in threads."""
+def run_batch_in_worker(packed_trial: bytes, jobs: tuple[Job, ...], _nonce: str) -> BatchResult:
+    """Like `run_batch`, but each row has its warnings, which aren't printed. Not thread-safe."""
+    trial = unpack(packed_trial)
+    watch = Stopwatch()
+    return BatchResult([_row_with_warnings(trial, job) for job in jobs], watch.seconds)
+
+
+def _row_with_warnings(trial: Trial, job: Job) -> Row:
     with warnings.catch_warnings(record=True) as caught:
-        result = run_batch(packed_trial, jobs, nonce)
+        row = trial(job)
     run_warnings = [(str(warning.message), _built_in_base(warning.category)) for warning in caught]
-    return replace(result, warnings=tuple(run_warnings))
+    return replace(row, warnings=tuple(run_warnings))
 
 
 def _built_in_base(category: type[Warning]) -> type[Warning]:

@@ -64,10 +64,10 @@ class CampaignWarnings:
             repeated_hashes = hashes[is_telling & hashes.duplicated(keep=False)]
             for _, equal_hashes in repeated_hashes.groupby(repeated_hashes, sort=False):
                 yield (
-                    f"{name} played no part in what you measured for these values, which gave "
-                    f"exactly the same results: {_listed(list(equal_hashes.index), ', ')}. Check "
-                    "that the runs use it. For example, a read mode needs reads, and value_bytes "
-                    "needs bandwidth_mbps."
+                    f"{name} made no difference between these values, which gave exactly the same "
+                    f"results: {_listed(list(equal_hashes.index), ', ')}. If you expected one, "
+                    "check that the runs use it. For example, a read mode needs reads, and "
+                    "value_bytes needs bandwidth_mbps."
                 )
 
 

@@ -43,9 +43,9 @@ def warn_of_client_time(
     for name, commands in figures.items():
         if own_ms[commands.index].sum() > total_ms[commands.index].sum() / 2:
             warnings.warn(
-                f"{name} is mostly the clients' own time, and not Raft's: see queue_ms and "
-                "retry_ms in run.operations. Queues get shorter with more clients. Each lost "
-                "request or answer, and each silent server, costs a client client_retry_ms.",
+                f"{name} mostly reflects the clients' own time, and not Raft's: see retry_ms and "
+                "queue_ms in run.operations. Each lost request or answer, and each silent server, "
+                "costs a client client_retry_ms. Queues get shorter with more clients.",
                 stacklevel=4,  # the user's line, above the measure and its wrapper
             )
             return

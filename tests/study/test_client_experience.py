@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from raftcore import Cluster, ConfigError, Store
-from raftcore.study import availability, client_latency
+from raftcore.study import availability, client_latency, under_load
 from raftcore.vocabulary.commands import VERBS
 
 CLIENTS = [f"C{number}" for number in range(1, 61)]
@@ -193,3 +193,11 @@ def test_a_latency_that_is_mostly_the_clients_queue_comes_with_a_warning():
 def test_stale_reads_that_go_to_the_leader_come_with_a_warning(settings: dict, workload: dict):
     with pytest.warns(UserWarning, match="regions"):
         Cluster(**settings).start_workload(**workload)
+
+
+def test_the_writes_that_connect_the_clients_do_not_count() -> None:
+    # A write takes two round trips of 100 ms. The first of each client also needs a session.
+    cluster = under_load(0, run_ms=500, delay_ms=50, sync_ms=0, election_timeout_ms=(500, 900))
+    measures = availability(cluster, deadline_ms=300)
+    assert measures["answered_in_time"] == 1
+    assert measures["longest_wait_ms"] == pytest.approx(200)

@@ -238,3 +238,16 @@ def test_equal_series_do_not_hide_each_other():
         assert lines[0].line.dash == "solid"
     assert len({line.marker.symbol for line in swept_lines}) == 5
     assert all(line.marker.symbol.endswith("-open") for line in swept_lines[1:])
+
+
+def test_a_sweep_names_the_points_at_which_no_run_has_a_value() -> None:
+    table = pd.DataFrame(
+        {
+            "delay_ms": [50, 50, 70, 70, 150, 150],
+            "size": [3, 5, 3, 5, 3, 5],
+            "availability": [1.0, 1.0, 1.0, None, None, None],
+        }
+    )
+    for by, missing_values in [(None, "150"), ("size", "70, 150")]:
+        note = sweep(table, "delay_ms", "availability", by).layout.title.subtitle.text
+        assert note.replace("<br>", " ").strip().endswith(f"delay_ms {missing_values}")

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from helpers.latency_parts import PARTS
+from helpers.opaque_raft import OpaqueRaft
 from helpers.samples import sample
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Recording
@@ -74,3 +75,8 @@ def test_a_loaded_recording_has_the_throughput_of_its_cluster(has_workload: bool
     cluster.run_for(1_500)
     cluster.recording.save(tmp_path / "run.parquet")
     assert throughput(Recording.load(tmp_path / "run.parquet")) == throughput(cluster)
+
+
+def test_the_recording_of_an_opaque_node_has_the_throughput_of_its_cluster():
+    cluster = under_load(1, size=3, node=OpaqueRaft, run_ms=300)
+    assert throughput(cluster.recording) == throughput(cluster)

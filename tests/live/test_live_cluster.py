@@ -16,6 +16,7 @@ from threading import Timer
 import numpy as np
 import pytest
 from helpers.interrupt_at_line import interrupt
+from helpers.latency_parts import check_latency_parts
 from helpers.paths import ROOT
 from helpers.waiting import run_async, wait_until
 
@@ -90,6 +91,18 @@ def test_a_client_continues_with_the_next_leader(cluster: LiveCluster):
             cluster.start()
 
     run_async(kill_the_leader())
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+def test_the_parts_of_each_latency_add_up():
+    with LiveCluster(size=3) as cluster:
+        run_async(set_x(cluster))
+        wait_until(lambda: cluster.leader)
+        cluster.crash(cluster.leader)
+        run_async(set_x(cluster))
+        wait_until(lambda: cluster.recording.operations["latency_ms"].count() == 2)
+        check_latency_parts(cluster.recording)
 
 
 @pytest.mark.slow

@@ -5,7 +5,9 @@ from pathlib import Path
 import pytest
 from helpers.latency_parts import PARTS, check_latency_parts
 from helpers.mixes import Mix, MixedRun
+from helpers.opaque_raft import OpaqueRaft
 from helpers.seeds import seeds
+from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster, Recording
 
@@ -46,6 +48,17 @@ def test_an_attempt_that_a_crash_destroyed_is_not_the_answered_one():
     last = cluster.recording.operations.iloc[-1]
     assert last["answer_ms"] < 100
     assert last["outage_ms"] > 1_000
+
+
+@pytest.mark.parametrize("node", [PlainRaft, OpaqueRaft])
+def test_another_raft_has_all_parts(node):
+    cluster = Cluster(size=3, seed=1, node=node)
+    cluster.start_workload(rate=50)
+    cluster.run_for(1_000)
+    cluster.crash(cluster.leader)
+    cluster.run_for(1_500)
+    check_latency_parts(cluster.recording)
+    assert (cluster.recording.operations[PARTS].max() > 0).all()
 
 
 @pytest.mark.slow

@@ -35,7 +35,7 @@ def warn_of_client_time(
     """
     operations = run.operations
     own_ms = operations["retry_ms"]
-    if with_queues and not _is_overloaded(operations):
+    if with_queues and not _is_overloaded(run):
         own_ms = own_ms + operations["queue_ms"]
     own_ms = own_ms.mask(_follows_outage(run) & (own_ms <= recovery_ms(run)), 0.0)
     start_ms = operations["submitted_at_ms" if with_queues else "called_at_ms"]
@@ -69,7 +69,16 @@ def loses_client_messages(run: Run) -> bool:
     return lost_count * run.scenario.config.client_retry_ms > busy_ms / 4
 
 
-def _is_overloaded(operations: "pd.DataFrame") -> bool:
+def _is_overloaded(run: "Recording") -> bool:
+    """Whether Raft's answers have become slow, and the load can be the reason.
+
+    Computing is free, so that takes a limited bandwidth, or more entries than fit in a message.
+    """
+    operations = run.operations
+    config = run.scenario.config
+    fits_in_one_message = operations["client"].nunique() <= config.max_entries_per_message
+    if fits_in_one_message and not config.bandwidth_mbps:
+        return False
     answers_ms = operations["answer_ms"]
     fastest_ms = answers_ms.groupby(operations["operation"] == "get").transform("min")
     return bool(answers_ms.sum() > OVERLOAD_FACTOR * fastest_ms[answers_ms.notna()].sum())

@@ -80,3 +80,15 @@ def test_a_loaded_recording_has_the_throughput_of_its_cluster(has_workload: bool
 def test_the_recording_of_an_opaque_node_has_the_throughput_of_its_cluster():
     cluster = under_load(1, size=3, node=OpaqueRaft, run_ms=300)
     assert throughput(cluster.recording) == throughput(cluster)
+
+
+def test_a_slow_disk_is_not_mistaken_for_overload() -> None:
+    def median_ms(**workload: int) -> float:
+        cluster = under_load(1, size=3, run_ms=0, **workload)
+        cluster.set_disk(cluster.leader, sync_ms=50)
+        cluster.run_for(3_000)
+        return client_latency(cluster)["latency_p50_ms"]
+
+    with pytest.warns(UserWarning, match="latency_p.* the clients' own time"):
+        with_few_clients_ms = median_ms()
+    assert median_ms(clients=50) < with_few_clients_ms / 2

@@ -63,3 +63,13 @@ def test_a_warning_names_exactly_the_points_at_which_it_arose():
     [warning] = caught
     assert [f"size={size}" in str(warning.message) for size in (1, 2, 3)] == [False, True, True]
     assert warning.filename == __file__
+
+
+def test_a_warning_of_a_campaign_without_parameters_is_given_as_it_is():
+    def run(seed):
+        warnings.warn("a note from the run", stacklevel=1)
+        return Cluster(1, seed)
+
+    with LocalProcesses(1) as worker, pytest.warns(UserWarning, match="a note") as caught:
+        campaign(run, lambda run: {"ms": run.now_ms}, seeds=2, executor=worker, on_progress=str)
+    assert [str(warning.message) for warning in caught] == ["a note from the run"]

@@ -92,3 +92,22 @@ def test_a_slow_disk_is_not_mistaken_for_overload() -> None:
     with pytest.warns(UserWarning, match="latency_p.* the clients' own time"):
         with_few_clients_ms = median_ms()
     assert median_ms(clients=50) < with_few_clients_ms / 2
+
+
+def test_retries_that_do_not_lower_the_throughput_cause_no_warning() -> None:
+    cluster = under_load(0, size=3, loss=0.2, commands_per_s=40, clients=100, run_ms=3_000)
+    assert throughput(cluster)["answered_per_s"] == pytest.approx(40, rel=0.2)
+
+
+def test_the_search_for_a_new_leader_is_not_the_clients_time() -> None:
+    cluster = Cluster(size=3, seed=1)
+    client = cluster.client()
+    client.set("city", "Oslo")
+    leader = cluster.leader
+    cluster.crash(leader)
+    cluster.run_until_elected()
+    for city in ("Bergen", "Bodø"):
+        client.set("city", city)
+    operation = cluster.recording.operations.iloc[1]
+    assert operation["retry_ms"] > operation["latency_ms"] / 2
+    client_latency(cluster)

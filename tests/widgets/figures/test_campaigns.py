@@ -85,8 +85,15 @@ def test_distributions_show_published_points():
     ).data
     assert (three.name, points.name, five.name) == ("3", "3, published", "5")
     assert (points.x, points.y) == ((40,), (50,))
+    assert (points.mode, points.marker.color) == ("markers", three.line.color)
     assert three.x[-1] == 99
     assert three.y[-1] == 100
+
+
+@pytest.mark.parametrize(("log", "scale"), [(True, "log"), (False, "linear")])
+def test_distributions_name_their_axis_and_take_its_scale(log, scale):
+    axis = distributions(TABLE[1:], "waited_ms", log=log).layout.xaxis
+    assert (axis.title.text, axis.type) == ("waited_ms", scale)
 
 
 def test_a_campaign_without_parameters_has_one_distribution():

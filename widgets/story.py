@@ -43,7 +43,8 @@ class Story:
     Args:
         title: The heading, in plain text.
         run: A cluster or a recording that has reached the last step.
-        steps: One or more steps, in chronological order.
+        steps: One or more steps, in chronological order. By default, the lab tells the run so far
+            by itself, with about one step for each term.
 
     Raises:
         ConfigError: An argument is invalid, or a step does not fit the run.
@@ -59,10 +60,10 @@ class Story:
     title: str
     steps: tuple[Step, ...]
 
-    def __init__(self, title: str, run: Run, steps: Sequence[Step]) -> None:
+    def __init__(self, title: str, run: Run, steps: Sequence[Step] | None = None) -> None:
         self.title = check_text("title", title)
         require_run(run)
-        step_list = as_list(steps)
+        step_list = _steps_by_term(run) if steps is None else as_list(steps)
         if not step_list or not all(isinstance(step, Step) for step in step_list):
             raise ConfigError(
                 f"steps={short_repr(steps)} must be a list of one or more steps, such as "
@@ -138,6 +139,17 @@ class Story:
 
     def _ipython_display_(self) -> None:
         display(self.lab())
+
+
+def _steps_by_term(run: Run) -> list[Step]:
+    # A lab opens faster without the tools for testing.
+    from raftcore.fuzz.reports.terms.chapter import captions  # noqa: PLC0415
+    from raftcore.fuzz.reports.terms.teller import tell_terms  # noqa: PLC0415
+
+    passages = captions(tell_terms(run.trace))
+    if not passages:
+        raise ConfigError("this run has no election yet, so there is nothing to tell; let it run")
+    return [Step(at_ms, text, show=("ring", "logs")) for at_ms, text, _ in passages]
 
 
 def _step_problem(run: Run, step: Step, earliest_ms: float) -> str:

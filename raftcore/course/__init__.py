@@ -3,7 +3,8 @@
 CHALLENGES, QUESTIONS and EXERCISES list everything available. `grade` gives points for a rule,
 `verify` for a challenge, `score` for predictions, and `grade_project` for a whole Raft, which
 `load_raft` reads from a file. `can_arise` decides whether Raft can produce the logs of an exam
-problem. The other names are for writing new tasks.
+problem, and `what_breaks` searches for the harm that a changed rule does.
+The other names are for writing new tasks.
 
 Only some of these names are stable; the others are provisional, and may change in a minor
 release. docs/use/reference/stability.md lists the stable ones.
@@ -16,6 +17,7 @@ from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.challenges.challenge import GoalMissed
 from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
 from raftcore.course.exams.answer import Possibility, can_arise
+from raftcore.course.exams.rule_changes import Consequence, what_breaks
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report
 from raftcore.course.grading.exercise import PLAIN
 from raftcore.course.predictions import QUESTIONS, score
@@ -39,6 +41,7 @@ __all__ = [
     "Answer",
     "ChallengeSpec",
     "Choice",
+    "Consequence",
     "Criterion",
     "Exercise",
     "GoalMissed",
@@ -59,6 +62,7 @@ __all__ = [
     "question",
     "score",
     "verify",
+    "what_breaks",
     "with_logs",
 ]
 if find_spec("raftcore.course.tutorial_raft"):

@@ -1,5 +1,6 @@
 """What lab 17 says about its problems."""
 
+import pytest
 from helpers.notebooks import code_cells, names_after
 
 from raftcore import AppendEntries, Cluster
@@ -7,7 +8,7 @@ from raftcore.checks import Fate, can_win, entry_fate
 from raftcore.course import can_arise
 from raftcore.vocabulary.events import EntriesAppended, MessageSent
 
-ARISE, STORY, WINNERS, SAFE, REPAIR, NEW_PROBLEM = code_cells("17_exam_problems.ipynb")
+ARISE, STORY, WINNERS, SAFE, REPAIR, *CHANGES, NEW_PROBLEM = code_cells("17_exam_problems.ipynb")
 
 
 def terms(cluster: Cluster, name: str) -> list[int]:
@@ -47,3 +48,9 @@ def test_the_follower_is_repaired_and_nothing_is_committed():
     requests = [it.message for it in sends if isinstance(it.message, AppendEntries)]
     assert [(it.prev_log_index, it.prev_log_term) for it in requests][:2] == [(4, 4), (2, 1)]
     assert (terms(cluster, "S2"), cluster.view.highest_commit) == ([1, 1, 4, 4], 0)
+
+
+@pytest.mark.slow
+def test_each_verdict_belongs_to_one_change():
+    names = names_after("\n".join(CHANGES))
+    assert [names[name].verdict for name in "abc"] == ["unsafe", "stuck", "no harm found"]

@@ -1,17 +1,17 @@
 """`can_arise`, and its answer in words."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from functools import cached_property
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.exams.performance import perform
-from raftcore.course.exams.problem import Log, Problem, log_text, read_problem, recency
+from raftcore.course.exams.problem import Problem, read_problem
 from raftcore.course.exams.proofs import why_impossible
 from raftcore.course.exams.search import Leadership, find_history
-from raftcore.vocabulary.basic_types import ServerId, Term
+from raftcore.fuzz.reports.terms.teller import tell_terms
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.public import public_class, public_function
-from raftcore.vocabulary.wording import entries_text, join_with_and
 
 UNKNOWN = "Unknown. The lab has found neither a run with these logs nor a proof that none exists."
 
@@ -22,7 +22,7 @@ class Possibility:
 
     Attributes:
         possible: True or False, or None if the lab does not know.
-        text: The answer in words: a proof for a no, and a line for each term for a yes.
+        text: The answer in words: a proof for a no, and a paragraph for each term for a yes.
     """
 
     __all__ = ("cluster", "possible", "text")
@@ -42,7 +42,8 @@ class Possibility:
             self.text = UNKNOWN
         else:
             self.possible = True
-            self.text = "\n".join(_story(problem, self._history))
+            chapters = tell_terms(self._cluster.trace, max_commands=0)
+            self.text = "\n".join([_opening(problem, self._history), *map(str, chapters)])
         self.text += _spacing_note(problem)
 
     def __repr__(self) -> str:
@@ -97,8 +98,9 @@ def can_arise(
     Examples:
         >>> can_arise({"S1": "1 2", "S2": "1 2", "S3": "1"})
         Yes. For example:
-        Term 1: S2 wins with the votes of S1 and S3, and appends entry 1. Now all have "1".
-        Term 2: S1 wins with the votes of S2 and S3, and appends entry 2. Now S1 and S2 have "1 2".
+        Term 1: S2 wins with the vote of S1. S2 appends entry 1, ...
+        Term 2: S1 wins with the vote of S2. A partition cuts off S3. ...
+            Now S1 and S2 have "1 2"; S3 has "1".
         >>> can_arise({"S1": "1 3 2", "S2": None, "S3": None}).possible
         False
     """
@@ -115,52 +117,11 @@ def _spacing_note(problem: Problem) -> str:
     return f'\nNote that "{term}" is one entry of term {term}. Separate entries with spaces.'
 
 
-def _story(problem: Problem, history: Sequence[Leadership]) -> Iterator[str]:
-    """The answer yes, and a line for each term."""
+def _opening(problem: Problem, history: Sequence[Leadership]) -> str:
+    """The first line of a yes."""
     last_term = history[-1].term if history else 0
     if not history and not problem.term:
-        yield "Yes. All logs are empty before the first election."
-    elif problem.term is None and last_term > problem.latest_log_term > 0:
-        yield f"Yes. For example, with a leader after term {problem.latest_log_term}:"
-    else:
-        yield "Yes. For example:"
-    logs: Mapping[ServerId, Log] = dict.fromkeys(problem.logs, ())
-    next_term = 1
-    for leadership in history:
-        yield from _terms_without_entries(next_term, leadership.term - 1)
-        yield _leadership_text(leadership, logs)
-        logs = leadership.logs
-        next_term = leadership.term + 1
-    yield from _terms_without_entries(next_term, problem.term or 0)
-
-
-def _terms_without_entries(first: Term, last: Term) -> Iterator[str]:
-    if first == last:
-        yield f"Term {first}: an election starts, but no log changes."
-    elif first < last:
-        yield f"Terms {first} to {last}: elections start, but no log changes."
-
-
-def _leadership_text(leadership: Leadership, old_logs: Mapping[ServerId, Log]) -> str:
-    leader = leadership.leader
-    start = old_logs[leader]
-    end = leadership.logs[leader]
-    voters = [
-        name for name, log in old_logs.items() if name != leader and recency(log) <= recency(start)
-    ]
-    election = f"{leader} wins"
-    if voters:
-        election += f" with the {'votes' if len(voters) > 1 else 'vote'} of {join_with_and(voters)}"
-    if end != start:
-        election += f", and appends {entries_text(len(start) + 1, len(end))}"
-
-    names_by_log: dict[Log, list[ServerId]] = {}
-    for name, log in leadership.logs.items():
-        if log != old_logs[name]:
-            names_by_log.setdefault(log, []).append(name)
-    changes = []
-    for log, names in sorted(names_by_log.items(), reverse=True):
-        subject = "all" if len(names) == len(old_logs) > 1 else join_with_and(names)
-        changes.append(f"{subject} {'have' if len(names) > 1 else 'has'} {log_text(log)}")
-    outcome = f"Now {'; '.join(changes)}." if changes else "No log changes."
-    return f"Term {leadership.term}: {election}. {outcome}"
+        return "Yes. All logs are empty before the first election."
+    if problem.term is None and last_term > problem.latest_log_term > 0:
+        return f"Yes. For example, with a leader after term {problem.latest_log_term}:"
+    return "Yes. For example:"

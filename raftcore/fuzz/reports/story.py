@@ -42,7 +42,7 @@ class Step(NamedTuple):
 
 def steps_of(trace: Trace) -> list[Step]:
     """The commands and the other actions of a run, in order."""
-    texts = dict(_action_texts(trace))
+    texts = dict(action_texts(trace))
     commands = sent_commands(trace)
     for command in commands:
         texts.update(_command_texts(command))
@@ -76,7 +76,8 @@ def describe_store(view: ClusterView) -> str:
     return f"The store of {server.id} at the end: {contents or 'empty'}"
 
 
-def _action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
+def action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
+    """The position and the sentence of each action, apart from commands."""
     messages: dict[int, MessageSent] = {}
     cut_links: set[tuple[Address, Address]] = set()
     for position, event in enumerate(trace):

@@ -1,5 +1,6 @@
 """`can_arise` agrees with real runs, explains its answers, and refuses mistyped problems."""
 
+import re
 from random import Random
 
 import pytest
@@ -84,8 +85,8 @@ def test_a_yes_comes_with_a_run(logs: list, given: dict):
 
 def test_figure_8_has_the_leaders_of_the_paper_and_few_faults():
     answer = can_arise(FIGURE_8_C, term=4, leader="S1")
-    _, *lines = answer.text.splitlines()
-    assert lines == [
+    _, *paragraphs = re.split(r"\n(?=Term)", answer.text)
+    assert [" ".join(paragraph.split()) for paragraph in paragraphs] == [
         Mentions('Term 1 … all have "1"'),
         Mentions('Term 2: S1 … "1 2"'),
         Mentions('Term 3: S5 … S5 has "1 3"'),

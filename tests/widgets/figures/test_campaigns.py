@@ -90,7 +90,7 @@ def test_distributions_show_published_points():
     assert three.y[-1] == 100
 
 
-@pytest.mark.parametrize(("log", "scale"), [(True, "log"), (False, "linear")])
+@pytest.mark.parametrize("log, scale", [(True, "log"), (False, "linear")])
 def test_distributions_name_their_axis_and_take_its_scale(log, scale):
     axis = distributions(TABLE[1:], "waited_ms", log=log).layout.xaxis
     assert (axis.title.text, axis.type) == ("waited_ms", scale)

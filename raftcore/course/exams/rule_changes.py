@@ -1,0 +1,281 @@
+"""`what_breaks`: is a changed rule unsafe, does it get stuck, or is no harm found?
+
+It uses a hunt's runs, checks and shrinker. But a hunt fails at the first departure from Figure 2,
+whereas this search counts only harm.
+"""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from math import inf
+from typing import Literal
+
+from raftcore._support.console import unattended
+from raftcore._support.progress_line import progress_callback
+from raftcore._support.reprs import short_repr
+from raftcore.checks.violation import Violation
+from raftcore.cluster.cluster import Cluster
+from raftcore.consensus.rule_table import Rules
+from raftcore.course.exams.harm_runs import HARMS, STAGES, VISIBLE_HARMS, HarmRun
+from raftcore.fuzz.failure import Failure
+from raftcore.fuzz.hunt import minimize
+from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
+from raftcore.fuzz.reports.counterexample import Counterexample
+from raftcore.fuzz.reports.terms.chapter import fill
+from raftcore.fuzz.reports.terms.teller import describe_answer, tell_terms
+from raftcore.fuzz.runner import LINEARIZABILITY, NEED_SESSIONS, with_long_timeout
+from raftcore.user_code.errors import hide_wrapper_frames
+from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
+from raftcore.vocabulary.config import FIGURE_2, Config
+from raftcore.vocabulary.errors import ConfigError, RuleError
+from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.public import public_class, public_function
+from raftcore.vocabulary.wording import join_with_and
+
+TEXTBOOK = FIGURE_2.replace(
+    no_op=False, reads="log", delay_ms=10, client_retry_ms=500, client_limit_ms=400
+)
+"""Logs hold only commands, as in the paper's figures. A client gives up before it would retry."""
+
+SETTINGS_BY_RULE: dict[str, dict[str, object]] = {
+    "start_election": {},
+    "answer_request_vote": {},
+    "handle_request_vote_reply": {},
+    "is_quorum": {},
+    "start_leading": {},
+    "answer_client_request": {},
+    "start_append_entries": {},
+    "start_heartbeat": {},
+    "answer_append_entries": {},
+    "handle_append_entries_reply": {},
+    "advance_commit_index": {},
+    "answer_read": {"reads": "read index"},
+    "answer_repeated_command": {"client_sessions": True, "client_limit_ms": 5_000},
+}
+"""The rules that can be judged, each with the settings without which it is never called."""
+
+RUNS = [stage for stage in STAGES for _ in range(stage.runs)]
+
+EXTRA_RUNS = 20
+"""After the first visible harm, this many more runs look for a shorter counterexample."""
+
+MAX_STUCK_RUNS = 3
+"""A stuck run is slow, so progress is no longer checked after this many."""
+
+STUCK_STORY_MS = 750
+"""How much of the time without a write the story tells."""
+
+
+@public_class
+class Consequence:
+    """The answer of `what_breaks`. End a cell with it to read it.
+
+    Attributes:
+        verdict: "unsafe", "stuck" or "no harm found".
+        text: The answer in words: a counterexample told term by term, or what was searched.
+        cluster: The run of the counterexample, or None if no harm was found.
+    """
+
+    __all__ = ("cluster", "text", "verdict")
+
+    verdict: Literal["unsafe", "stuck", "no harm found"]
+    text: str
+    cluster: Cluster | None
+
+    def __init__(
+        self,
+        verdict: Literal["unsafe", "stuck", "no harm found"],
+        text: str,
+        cluster: Cluster | None = None,
+    ) -> None:
+        self.verdict = verdict
+        self.text = text
+        self.cluster = cluster
+
+    def __repr__(self) -> str:
+        return self.text
+
+
+@public_function
+def what_breaks(rules: Rules) -> Consequence:
+    """Search for the harm that changed rules do. This function is provisional.
+
+    A change is "unsafe" if some run has two leaders in a term, loses a committed entry or gives a
+    client a wrong answer. Otherwise it is "stuck" if in some run no write succeeds for 5 s although
+    a majority is up and connected. "no harm found" is not a proof.
+
+    The search takes about 15 s, and gives the same answer each time. Its runs have three to five
+    servers, crashes, network faults and early timeouts. As in the paper's figures, a new leader
+    appends no no-op. To find any departure from Figure 2, harmful or not, use `hunt`.
+
+    Args:
+        rules: The changed rules of elections, replication, commits, reads or repeated commands.
+
+    Raises:
+        ConfigError: `rules` is not a `Rules`, or changes a rule of another extension.
+        RuleError: A rule fails, or is not deterministic.
+    """
+    search = _Search(rules)
+    with unattended(), progress_callback(None) as show:
+        try:
+            search.run(show)
+            counterexample = search.shrink(show)
+        except RuleError as error:
+            hide_wrapper_frames(error)
+            raise
+        finally:
+            show("")
+        if counterexample is None:
+            return Consequence("no harm found", "\n".join(_no_harm_lines(search)))
+        cluster = counterexample.cluster()
+    text = "\n".join(_harm_lines(counterexample.violation, cluster, search.config))
+    is_stuck = counterexample.violation.property == PROGRESS
+    return Consequence("stuck" if is_stuck else "unsafe", text, cluster)
+
+
+class _Search:
+    """The runs for one change, and what they have shown.
+
+    Attributes:
+        config: The settings of the runs.
+        departures: The first violation of each property that is not a harm.
+    """
+
+    def __init__(self, rules: Rules) -> None:
+        self.config = _config_for(rules)
+        self.departures: dict[str, Violation] = {}
+        self._rules = with_long_timeout(rules)
+        self._failures: dict[str, list[tuple[int, Failure]]] = defaultdict(list)
+        self._error: Exception | None = None
+
+    def run(self, show: Callable[[str], object]) -> None:
+        last_seed = inf
+        for seed, stage in enumerate(RUNS):
+            show(f"searching: run {seed + 1} of up to {len(RUNS)}")
+            self._try(seed, HarmRun(seed, self._rules, stage, self.config))
+            if any(self._failures[harm] for harm in VISIBLE_HARMS):
+                last_seed = min(last_seed, seed + EXTRA_RUNS)
+            if seed >= last_seed:
+                return
+        # A run that failed was not searched to its end, so only "unsafe" can still be trusted.
+        if self._error and not any(self._failures[harm] for harm in HARMS):
+            raise self._error
+
+    def _try(self, seed: int, run: HarmRun) -> None:
+        failures = []
+        with run.cluster as cluster:
+            try:
+                run.apply_faults()
+                if len(self._failures[PROGRESS]) < MAX_STUCK_RUNS:
+                    run.leave_bare_majority()
+                    failures.append(run.failure(PROGRESS))
+                if cluster.violations or self.config != TEXTBOOK:
+                    run.read_back()
+            except Exception as error:
+                if not cluster.violations:
+                    raise
+                self._error = self._error or error  # After a violation, a correct rule may fail.
+            failures += [run.failure(harm) for harm in HARMS]
+            for violation in cluster.violations:
+                if self.config.client_sessions or violation.property not in NEED_SESSIONS:
+                    self.departures.setdefault(violation.property, violation)
+        for failure in filter(None, failures):
+            self._failures[failure.violation.property].append((seed, failure))
+
+    def shrink(self, show: Callable[[str], object]) -> Counterexample | None:
+        """The shortest run with the most telling harm, made shorter still; None without harm."""
+        harm = next((harm for harm in (*HARMS, PROGRESS) if self._failures[harm]), None)
+        if harm is None:
+            return None
+        seed, failure = min(self._failures[harm], key=lambda pair: pair[1].steps)
+        counterexample = minimize(seed, failure, self._rules, show, usual=self.config, min_size=3)
+        if counterexample.violation.property != harm:  # A rule is not deterministic.
+            raise RuleError(counterexample.violation.sentence)
+        return counterexample
+
+
+def _config_for(rules: Rules) -> Config:
+    if not isinstance(rules, Rules):
+        raise ConfigError(
+            f"rules={short_repr(rules)} must be a Rules, such as Rules(answer_request_vote=mine). "
+            "Test other changes with hunt"
+        )
+    config = TEXTBOOK
+    for name in rules.custom:
+        if name not in SETTINGS_BY_RULE:
+            raise ConfigError(
+                f"what_breaks can't judge {name}, since its runs don't use that extension of Raft. "
+                f"Test it with hunt(rules). It judges {join_with_and(SETTINGS_BY_RULE)}"
+            )
+        config = config.replace(**SETTINGS_BY_RULE[name])
+    return config
+
+
+# ---- the answer in words
+
+
+def _harm_lines(violation: Violation, cluster: Cluster, config: Config) -> Iterator[str]:
+    setting = f"This run has {len(cluster.server_ids)} servers, which may time out at any time."
+    if cluster.config.max_entries_per_message == 1:
+        setting += " A message holds at most one entry."
+    is_stuck = violation.property == PROGRESS
+    if is_stuck:
+        yield fill(f"Stuck: {violation.sentence}.")
+        end_ms = violation.at_ms - WAIT_MS + STUCK_STORY_MS
+    else:
+        yield fill(f"Unsafe: {_describe_harm(violation, cluster)}.")
+        end_ms = violation.at_ms
+    yield f"\n{setting}"
+    yield from map(str, tell_terms(cluster.trace, cluster.trace.position_at(end_ms), inf))
+    if is_stuck:
+        yield "The run goes on without another fault, and no write succeeds."
+        yield f"\nNothing unsafe was found in {len(RUNS)} random runs, but that is not a proof."
+        yield from _scope_lines(config)
+
+
+def _describe_harm(violation: Violation, cluster: Cluster) -> str:
+    if violation.property != LINEARIZABILITY:
+        return f"{violation.sentence}. That violates {violation.property}"
+    *earlier_answers, answer = (
+        event
+        for event in cluster.trace[: violation.evidence[-1] + 1]
+        if isinstance(event, Completed) and event.ok
+    )
+    harm = f"{answer.client} is told that {describe_answer(answer)}"
+    for earlier in reversed(earlier_answers):
+        if _key_of(earlier) == _key_of(answer):
+            harm += f", although {earlier.client} was told before that {describe_answer(earlier)}"
+            break
+    return f"{harm}. No order of the commands explains that, so it violates {LINEARIZABILITY}"
+
+
+def _key_of(answer: Completed) -> str:
+    assert isinstance(answer.command, Set | Append | Get), "the runs have no other commands"
+    return answer.command.key
+
+
+def _no_harm_lines(search: _Search) -> Iterator[str]:
+    if search.departures:
+        yield "The change departs from Figure 2. It violates:"
+        for name, violation in sorted(search.departures.items()):
+            yield fill(f"- {name}. For example, {violation.sentence}.")
+        yield ""
+    yield f"No harm found in {len(RUNS)} random runs, but that is not a proof."
+    yield from _scope_lines(search.config)
+    yield fill(
+        '"Stuck" only means that no write succeeds. It does not cover a follower that stays '
+        "behind, a read or a retry without an answer, or a cluster that is merely slower."
+    )
+
+
+def _scope_lines(config: Config) -> Iterator[str]:
+    yield fill(
+        "Searched: 3 to 5 servers, with crashes, partitions, early timeouts, and late, lost or "
+        "repeated messages."
+    )
+    omissions = ["snapshots", "membership changes", "leadership transfers", "slow or faulty disks"]
+    omissions += ["other settings of the timers", "no-ops", "leases"]
+    if config.reads is ReadMode.LOG:
+        omissions.append("other reads that bypass the log")
+    if not config.client_sessions:
+        omissions.append("clients that retry")
+    yield fill(f"Not searched: {join_with_and(omissions)}.")

@@ -149,7 +149,7 @@ def _steps_by_term(run: Run) -> list[Step]:
     passages = captions(tell_terms(run.trace))
     if not passages:
         raise ConfigError("this run has no election yet, so there is nothing to tell; let it run")
-    return [Step(at_ms, text, show=("ring", "logs")) for at_ms, text, _ in passages]
+    return [Step(passage.at_ms, passage.text, show=("ring", "logs")) for passage in passages]
 
 
 def _step_problem(run: Run, step: Step, earliest_ms: float) -> str:

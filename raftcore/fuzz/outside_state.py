@@ -1,4 +1,4 @@
-"""Finds the variables outside client programs that they change, such as a global set of job ids.
+"""Finds the outside variables that programs or rules change, such as a global set of job ids.
 
 Such a variable carries one run's results into the next, so a correct assert fails. Replays don't
 reveal that: once the set is full, each one fails in the same way.

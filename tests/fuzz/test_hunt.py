@@ -10,6 +10,7 @@ from threading import Lock
 
 import pytest
 from helpers.broken_rules import deny_every_vote, read_at_once
+from helpers.rule_changes import compare_terms_only
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
@@ -378,3 +379,26 @@ def test_invalid_fault_mix_is_refused() -> None:
         FaultMix(crashes=-1)
     with pytest.raises(ConfigError, match="nothing would happen"):
         FaultMix(**dict.fromkeys(FaultMix.__struct_fields__, 0))
+
+
+async def write_and_read(client):
+    await client.set("x", "1")
+    await client.get("x")
+
+
+def test_a_counterexample_with_programs_keeps_the_settings_too():
+    def commit_at_once(me):
+        me.commit_to(me.log.last_index)
+
+    rules = Rules(advance_commit_index=commit_at_once)
+    config = Config(heartbeat_ms=40)
+    counterexample = hunt(
+        rules, config=config, workload=write_and_read, cores=1, on_progress=silent
+    )
+    assert counterexample.scenario.config.heartbeat_ms == 40
+
+
+def test_a_counterexample_keeps_the_settings_that_the_hunt_was_given():
+    rules = Rules(answer_request_vote=compare_terms_only)
+    counterexample = hunt(rules, config=FIGURE_2, seeds=20, cores=1, on_progress=silent)
+    assert not counterexample.scenario.config.client_sessions

@@ -7,6 +7,7 @@ from helpers.mentions import Mentions
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.course import can_arise
 from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab, Step, Story
 from widgets.play import player as player_module
@@ -145,3 +146,43 @@ def test_bad_input_is_named(cluster: Cluster, make: Callable[[Cluster], object],
     with pytest.raises(ConfigError) as raised:
         make(cluster)
     assert str(raised.value) == Mentions(facts)
+
+
+def test_without_steps_figure_7_takes_about_one_step_for_each_term():
+    logs = {
+        "S1": "1 1 1 4 4 5 5 6 6 6",
+        "S2": "1 1 1 4 4 5 5 6 6",
+        "S3": "1 1 1 4",
+        "S4": "1 1 1 4 4 5 5 6 6 6 6",
+        "S5": "1 1 1 4 4 5 5 6 6 6 7 7",
+        "S6": "1 1 1 4 4 4 4",
+        "S7": "1 1 1 2 2 2 3 3 3 3 3",
+    }
+    steps = Story("Figure 7", can_arise(logs, term=8, leader="S1").cluster).steps
+    captions = " ".join(step.caption for step in steps)
+    assert len(steps) <= 10
+    assert max(len(step.caption) for step in steps) <= 300
+    assert captions == Mentions(" … ".join(f"Term {term}" for term in range(1, 9)))
+    assert "crashes" in captions
+    assert "partition" in captions
+
+
+def test_without_steps_each_caption_is_shown_after_what_it_tells(cluster: Cluster):
+    first, second = Story("A crash", cluster).steps
+    assert first.caption == Mentions("Term 1: S2 wins")
+    assert cluster.trace.view_at(first.at_ms).leader == "S2"
+    assert second.caption == Mentions(f"S2 crashes … Term 2: {cluster.leader} wins")
+    assert cluster.trace.view_at(second.at_ms).leader == cluster.leader
+
+
+def test_without_steps_a_fault_is_shown_before_its_repair(cluster: Cluster):
+    cluster.restart("S2")
+    cluster.run_for(200)
+    *_, fault, repair = Story("A crash", cluster).steps
+    assert not cluster.trace.view_at(fault.at_ms).servers["S2"].alive
+    assert repair.caption == Mentions("S2 is restarted … copies entry 2 to S2")
+
+
+def test_without_steps_a_run_needs_something_to_tell():
+    with pytest.raises(ConfigError, match="let it run"):
+        Story("Nothing", Cluster())

@@ -16,9 +16,10 @@ from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.exams.harm_runs import HARMS, STAGES, VISIBLE_HARMS, HarmRun
-from raftcore.fuzz.failure import Failure
+from raftcore.fuzz.failure import Failure, is_endless
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
+from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.reports.counterexample import Counterexample
 from raftcore.fuzz.reports.terms.chapter import fill
 from raftcore.fuzz.reports.terms.teller import describe_answer, tell_terms
@@ -112,7 +113,7 @@ def what_breaks(rules: Rules) -> Consequence:
 
     Raises:
         ConfigError: `rules` is not a `Rules`, or changes a rule of another extension.
-        RuleError: A rule fails, or is not deterministic.
+        RuleError: A rule fails, is not deterministic, or changes a global variable.
     """
     search = _Search(rules)
     with unattended(), progress_callback(None) as show:
@@ -146,12 +147,15 @@ class _Search:
         self._rules = with_long_timeout(rules)
         self._failures: dict[str, list[tuple[int, Failure]]] = defaultdict(list)
         self._error: Exception | None = None
+        self._functions = [getattr(rules, name) for name in rules.custom]
+        self._outside_state = outside_state(self._functions)
 
     def run(self, show: Callable[[str], object]) -> None:
         last_seed = inf
         for seed, stage in enumerate(RUNS):
             show(f"searching: run {seed + 1} of up to {len(RUNS)}")
             self._try(seed, HarmRun(seed, self._rules, stage, self.config))
+            self._check_outside_state()
             if any(self._failures[harm] for harm in VISIBLE_HARMS):
                 last_seed = min(last_seed, seed + EXTRA_RUNS)
             if seed >= last_seed:
@@ -159,6 +163,13 @@ class _Search:
         # A run that failed was not searched to its end, so only "unsafe" can still be trusted.
         if self._error and not any(self._failures[harm] for harm in HARMS):
             raise self._error
+
+    def _check_outside_state(self) -> None:
+        for name, _ in sorted(outside_state(self._functions) - self._outside_state):
+            raise RuleError(
+                f"what_breaks can't judge a rule that changes the variable {name}, since that "
+                "carries the state of one run into the next. Use only the rule's arguments"
+            )
 
     def _try(self, seed: int, run: HarmRun) -> None:
         failures = []
@@ -171,7 +182,7 @@ class _Search:
                 if cluster.violations or self.config != TEXTBOOK:
                     run.read_back()
             except Exception as error:
-                if not cluster.violations:
+                if not cluster.violations or (isinstance(error, RuleError) and is_endless(error)):
                     raise
                 self._error = self._error or error  # After a violation, a correct rule may fail.
             failures += [run.failure(harm) for harm in HARMS]
@@ -245,7 +256,11 @@ def _describe_harm(violation: Violation, cluster: Cluster) -> str:
         if _key_of(earlier) == _key_of(answer):
             harm += f", although {earlier.client} was told before that {describe_answer(earlier)}"
             break
-    return f"{harm}. No order of the commands explains that, so it violates {LINEARIZABILITY}"
+    violated_names = {other.property for other in cluster.violations}
+    names = [LINEARIZABILITY, *(name for name in HARMS if name in violated_names)]
+    return (
+        f"{harm}. No order of the commands explains that. The run violates {join_with_and(names)}"
+    )
 
 
 def _key_of(answer: Completed) -> str:
@@ -255,9 +270,9 @@ def _key_of(answer: Completed) -> str:
 
 def _no_harm_lines(search: _Search) -> Iterator[str]:
     if search.departures:
-        yield "The change departs from Figure 2. It violates:"
+        yield "The change departs from Figure 2, which need not do harm. For example:"
         for name, violation in sorted(search.departures.items()):
-            yield fill(f"- {name}. For example, {violation.sentence}.")
+            yield fill(f'- {violation.sentence}, which fails the check "{name}".')
         yield ""
     yield f"No harm found in {len(RUNS)} random runs, but that is not a proof."
     yield from _scope_lines(search.config)
@@ -270,7 +285,7 @@ def _no_harm_lines(search: _Search) -> Iterator[str]:
 def _scope_lines(config: Config) -> Iterator[str]:
     yield fill(
         "Searched: 3 to 5 servers, with crashes, partitions, early timeouts, and late, lost or "
-        "repeated messages."
+        "repeated messages. A server sends its messages only after it has synced its disk."
     )
     omissions = ["snapshots", "membership changes", "leadership transfers", "slow or faulty disks"]
     omissions += ["other settings of the timers", "no-ops", "leases"]

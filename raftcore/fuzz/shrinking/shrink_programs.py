@@ -26,6 +26,7 @@ from raftcore.fuzz.shrinking.simplifications import (
 )
 from raftcore.fuzz.termination import stuck_since_ms
 from raftcore.vocabulary.actions import Action, Partition, SetLink, StartWorkload, client_names
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.wording import counted
 
@@ -36,7 +37,11 @@ MAX_ATTEMPTS = 600
 
 
 def shrink_programs(
-    failure: Failure, rules: AnyRules, on_progress: Callable[[str], object], min_size: int
+    failure: Failure,
+    rules: AnyRules,
+    on_progress: Callable[[str], object],
+    usual: Config | None,
+    min_size: int,
 ) -> Failure:
     """Return the same failure with at most as many steps. See `shrink` for the arguments."""
     shrinker = ProgramShrinker(failure, rules, on_progress, min_size=min_size)
@@ -48,7 +53,7 @@ def shrink_programs(
     shrinker.remove_ranges()
     shrinker.search()
     shrinker.remove_single_actions()
-    shrinker.try_together(with_usual_settings(DEFAULTS))
+    shrinker.try_together(with_usual_settings(usual or DEFAULTS))
     shrinker.try_together(with_simpler_actions(shrinker.scenario))
     for grid_ms in ROUND_TIMES_MS:
         shrinker.try_together(with_rounder_times(grid_ms, shrinker.scenario))

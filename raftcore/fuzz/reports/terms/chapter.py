@@ -25,11 +25,13 @@ class Passage(NamedTuple):
 
     Attributes:
         is_prelude: Whether it tells a fault or a candidacy, which leads up to what follows.
+        is_repair: Whether it tells a restart or a heal.
     """
 
     at_ms: float
     text: str
     is_prelude: bool = False
+    is_repair: bool = False
 
 
 class Chapter(NamedTuple):
@@ -56,7 +58,8 @@ def fill(text: str) -> str:
 def captions(chapters: Iterable[Chapter]) -> list[Passage]:
     """Join the passages into one caption for each chapter, or several if it is long.
 
-    A prelude goes with what follows it, so that a caption ends where a log has changed.
+    A prelude goes with what follows it, so that a caption ends where a log has changed. A repair
+    begins a new caption, so that the one before it shows the fault.
     """
     joined: list[Passage] = []
     preludes: list[Passage] = []
@@ -76,6 +79,8 @@ def captions(chapters: Iterable[Chapter]) -> list[Passage]:
 def _add_to_captions(joined: list[Passage], passages: list[Passage], is_new_chapter: bool) -> None:
     """Add the passages to the last caption if they all fit, and otherwise begin a new one."""
     begins_caption = is_new_chapter or not _fit_in_caption([*joined[-1:], *passages])
+    if passages and passages[0].is_repair:
+        begins_caption = True
     for passage in passages:
         if joined and not begins_caption and _fit_in_caption([joined[-1], passage]):
             joined[-1] = Passage(passage.at_ms, f"{joined[-1].text} {passage.text}")

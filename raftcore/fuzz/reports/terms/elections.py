@@ -84,7 +84,9 @@ class Candidacies:
     def _describe_losses(self, losses: list[Candidacy]) -> list[str]:
         names = sorted_naturally({name for name, _ in losses})
         terms = sorted({term for _, term in losses})
-        period = f"term {terms[0]}" if len(terms) == 1 else f"terms {terms[0]} to {terms[-1]}"
+        period = f"term {terms[0]}"
+        if len(terms) > 1:
+            period = f"terms {terms[0]} {'and' if len(terms) == 2 else 'to'} {terms[-1]}"
         if len(losses) == 1:
             sentences = [f"{names[0]} starts an election for {period}, but does not win it"]
             if refusers := sorted_naturally(self.refusers[losses[0]]):

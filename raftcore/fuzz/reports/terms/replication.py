@@ -61,8 +61,8 @@ class Replication:
         if self.overwritten:
             yield self._describe_deletions()
         if names := sorted_naturally(self.outdated_stores):
-            subject = with_verb(names, "has", "have")
-            yield f"{subject} applied a deleted entry, and can't apply its replacement"
+            subject = join_with_and(names)
+            yield f"{subject} had already applied an old entry, and will not apply its replacement"
         yield from self._describe_obstacles(view, told)
         refusers = self._untold(self.refusers, Reason.REFUSED, told)
         if refusers and has_details:

@@ -5,6 +5,8 @@ one, in their order. Between two of them, all that one leader does is merged int
 so are all candidacies. Passages that overlap in time are joined by "Meanwhile".
 """
 
+import re
+
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.cluster.client_calls import short_command
 from raftcore.fuzz.reports.story import action_texts
@@ -90,16 +92,17 @@ class _Teller:
         self._told_obstacles: Obstacles = set()
         self._committed: dict[Index, Entry] = {}
         self._delivery: ev.MessageDelivered | None = None
+        self._unhandled_by: Address | None = None
+        """The target of `_delivery`, until it has done something."""
         self._is_late = False
         """Whether a message that was sent after `_delivery` on the same link arrived before it."""
         self._latest_ids: dict[tuple[Address, Address], int] = {}
         self._has_dropped = False
         """Whether more than heartbeats have been dropped since the latest partition began."""
 
-        start_count = trace.position_at(0)
-        start_view = trace.view_after(
-            sum(type(event) is ev.Started for event in trace[:start_count])
-        )
+        self._acted_ms: float | None = None
+
+        start_view = trace.view_after(_count_start_events(trace))
         self._logs = describe_logs(start_view)
         if any(server.log.last_index for server in start_view.servers.values()):
             self._passages.append(Passage(0.0, f"At first, {self._logs}."))
@@ -116,11 +119,16 @@ class _Teller:
 
     def take(self, position: int, event: ev.Event) -> None:
         self._position = position
+        self._check_for_waiting_messages(event)
         match event:
             case ev.Acted(action=action) if position in self._action_texts:
-                self._tell_action(action)
+                self._acted_ms = event.at_ms
+                self._tell_action(action, self._action_texts[position])
+            case ev.Crashed() | ev.Restarted() | ev.LinkChanged() if event.at_ms != self._acted_ms:
+                self._take_live_fault(event)
             case ev.Halted():
-                self._tell(f"{event.server} halts: {event.reason}".removesuffix("."))
+                first_clause = re.split(r"[.:;,] ", event.reason)[0]
+                self._tell(f"{event.server} halts: {first_clause}".removesuffix("."))
             case ev.RoleChanged(role=role) if role is LEADER:
                 self._end_chapter(event)
                 self._tell(self._votes.describe_win(self._view, event.server, event.term))
@@ -190,10 +198,18 @@ class _Teller:
 
     # ---- faults
 
-    def _tell_action(self, action: Action) -> None:
+    def _take_live_fault(self, event: ev.Crashed | ev.Restarted | ev.LinkChanged) -> None:
+        """Take a fault of a live cluster, whose trace has only its effects, and not the action."""
+        if isinstance(event, ev.LinkChanged):  # A cut is told where it holds up an entry.
+            self._tell_merged_events()
+            return
+        action_type = Crash if isinstance(event, ev.Crashed) else Restart
+        action = action_type(event.at_ms, event.server)
+        self._tell_action(action, action.describe())
+
+    def _tell_action(self, action: Action, clause: str) -> None:
         if isinstance(action, TimeOut):  # The election that it causes is told.
             return
-        clause = self._action_texts[self._position]
         self._tell_merged_events()
         last_text = self._passages[-1].text if self._passages else ""
         if isinstance(action, Partition):
@@ -209,10 +225,19 @@ class _Teller:
         self._tell(clause, is_prelude=True)
         if isinstance(action, Heal | Restart):
             self._told_obstacles.clear()
+            self._passages[-1] = self._passages[-1]._replace(is_repair=True)
 
     # ---- messages
 
+    def _check_for_waiting_messages(self, event: ev.Event) -> None:
+        """Forget the delivery if it had to wait for a sync, since others may have waited too."""
+        if isinstance(event, ev.ServerEvent) and event.server == self._unhandled_by:
+            self._unhandled_by = None
+            if isinstance(event, ev.Synced):
+                self._delivery = None
+
     def _note_delivery(self, delivery: ev.MessageDelivered) -> None:
+        self._unhandled_by = delivery.target
         link = delivery.source, delivery.target
         self._delivery = delivery
         self._is_late = delivery.id < self._latest_ids.get(link, 0)
@@ -335,6 +360,8 @@ class _Teller:
                 replication.outdated_stores.add(server.id)
         else:
             remark = remark_on_loss(lost_indexes, indexes)
+            if lost_indexes and server.commit_index < lost_indexes[0]:
+                remark += f". Its own commit index is only {server.commit_index}"
             self._tell(f"{self._with_cause(event, 'delete')} {describe_range(indexes)}{remark}")
 
     def _note_commit(self, event: ev.Committed) -> None:
@@ -359,10 +386,12 @@ class _Teller:
         """What Raft would not allow in this commit, as the end of a sentence; usually ""."""
         view = self._view
         server = view.servers[name]
-        for index in news:
-            if index in self._committed:
-                rival = self._committed[index]
-                return f", in place of the committed {describe_command(rival)} of term {rival.term}"
+        for index, entry in news.items():
+            if rival := self._committed.get(index):
+                return (
+                    f". That puts {describe_command(entry)} of term {entry.term} in place of the "
+                    f"committed {describe_command(rival)} of term {rival.term}"
+                )
         index = max(news)
         term = news[index].term
         subject = "it" if len(news) == 1 else f"entry {index}"
@@ -372,6 +401,13 @@ class _Teller:
         if term < server.current_term and server.role is LEADER:
             return f", although {subject} is from the earlier term {term}"
         return ""
+
+
+def _count_start_events(trace: Trace) -> int:
+    """The number of events until all servers have their initial logs."""
+    first_events = trace[: trace.position_at(0)]
+    counts = [count for count, event in enumerate(first_events, 1) if type(event) is ev.Started]
+    return max(counts, default=0)
 
 
 def _describe_partition(partition: Partition, view: ClusterView) -> str:

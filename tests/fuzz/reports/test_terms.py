@@ -1,0 +1,264 @@
+"""`tell_terms` tells any run truthfully and in order, and names the cause of each change."""
+
+import asyncio
+import re
+
+import pytest
+from helpers.mentions import Mentions
+from helpers.mixes import Mix, MixedRun
+from helpers.opaque_raft import OpaqueRaft
+from helpers.recorded_runs import run_of
+from helpers.rule_changes import (
+    check_index_only,
+    commit_any_term,
+    commit_on_two,
+    compare_terms_only,
+)
+from helpers.seeds import seeds
+from solutions.plain_raft import PlainRaft
+
+from raftcore import RECIPES, Cluster, Rules, by_hand
+from raftcore.bugs import PLANTED_BUGS
+from raftcore.fuzz.reports.terms.chapter import CAPTION_CHARACTERS, captions
+from raftcore.fuzz.reports.terms.teller import tell_terms
+from raftcore.fuzz.runs.random_run import RandomRun
+from raftcore.live import LiveClient, LiveCluster
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import Crash
+from raftcore.vocabulary.messages import RequestVoteReply
+
+EMPTY = {"S1": "", "S2": "", "S3": ""}
+
+
+def text_of(run) -> str:
+    return " ".join(" ".join(map(str, tell_terms(run.trace))).split())
+
+
+def check_story(cluster: Cluster) -> None:
+    """Compare what the story says with the events."""
+    trace = cluster.trace
+    chapters = tell_terms(trace)
+    passages = [passage for chapter in chapters for passage in chapter.passages]
+    text = " ".join(passage.text for passage in passages)
+    times = [passage.at_ms for passage in passages]
+    assert times == sorted(times)
+    assert " ".join(caption.text for caption in captions(chapters)) == text
+
+    wins = [it for it in trace if isinstance(it, ev.RoleChanged) and it.role == "leader"]
+    told_wins = re.findall(
+        r"Term (\d+): (\S+) wins(?: with the votes? of (.*?)(?:\.|, alt))?", text
+    )
+    assert [(int(term), name) for term, name, _ in told_wins] == [(w.term, w.server) for w in wins]
+    votes = {
+        (event.message.term, event.target, event.source)
+        for event in trace
+        if isinstance(event, ev.MessageDelivered)
+        and isinstance(event.message, RequestVoteReply)
+        and event.message.vote_granted
+    }
+    for term, name, voters in told_wins:
+        assert {(int(term), name, voter) for voter in re.findall(r"S\d+", voters)} <= votes
+
+    actions = [event.action for event in trace if isinstance(event, ev.Acted)]
+    crashed_names = [action.server for action in actions if isinstance(action, Crash)]
+    assert re.findall(r"(S\d+) crashes", text) == crashed_names
+
+    if cluster.violations:
+        return
+    assert not re.search("although|also appends|in place of", text)
+    commits = {(it.server, it.index) for it in trace if isinstance(it, ev.Committed)}
+    told_commits = re.findall(r"(S\d+) commits? entr(?:y|ies \d+–) ?(\d+)", text)
+    assert {(name, int(index)) for name, index in told_commits} <= commits
+
+
+@pytest.mark.parametrize("seed", seeds(8, weekly=100))
+def test_a_random_run_is_told_truthfully(seed: int):
+    check_story(run_of(seed))
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore::UserWarning")  # about the odd settings of a mix
+@pytest.mark.parametrize("seed", seeds(40, weekly=300))
+def test_a_run_with_any_mix_of_features_is_told_truthfully(seed: int):
+    check_story(MixedRun(Mix(seed)).cluster)
+
+
+def test_messages_that_wait_for_a_sync_are_not_blamed_for_each_other():
+    run = RandomRun(75)
+    run.prepare()
+    run.run()
+    assert not run.cluster.violations
+    check_story(run.cluster)
+
+
+@pytest.mark.parametrize("name", RECIPES)
+def test_each_recipe_is_told_truthfully(name: str):
+    cluster = RECIPES[name].cluster()
+    cluster.run_for(1_000)
+    check_story(cluster)
+
+
+@pytest.mark.parametrize("node", [PlainRaft, OpaqueRaft])
+def test_another_raft_is_told_as_far_as_it_reports(node):
+    cluster = Cluster(3, seed=1, node=node)
+    leader = cluster.run_until_elected()
+    cluster.client().set("city", "Oslo")
+    cluster.crash(leader)
+    text = text_of(cluster)
+    assert text == Mentions(f"Term 1: {leader} wins … succeeded … {leader} crashes")
+    assert ("appends" in text) == (node is PlainRaft)
+
+
+# ---- single sentences
+
+
+def led_by(leader: str, logs: dict[str, str], **changed_rules) -> Cluster:
+    cluster = by_hand(logs, rules=Rules(**changed_rules), no_op=False, client_sessions=False)
+    elect(cluster, leader)
+    return cluster
+
+
+def elect(cluster: Cluster, name: str) -> None:
+    cluster.time_out(name)
+    cluster.run_for(100)
+
+
+def write(cluster: Cluster, key: str) -> None:
+    cluster.submit(f"SET {key} 1", through=cluster.leader)
+    cluster.run_for(100)
+
+
+def test_a_write_is_told_from_the_election_to_the_logs():
+    cluster = led_by("S1", EMPTY)
+    write(cluster, "x")
+    assert text_of(cluster) == Mentions(
+        "Term 1: S1 wins with the vote of S2 … S1 appends entry 1 (SET x 1) … to S2 and S3"
+        ' … reply from S2 … commit entry 1 … S1 tells C1 … succeeded … all have "1"'
+    )
+
+
+@pytest.mark.parametrize(
+    "cause_fault, facts",
+    [
+        (lambda run: run.crash("S3"), "S3 crashes … S3 is down, and misses it"),
+        (lambda run: run.partition(["S3"]), "cuts off S3 … partition keeps it from S3"),
+        (lambda run: run.cut("S1", "S3"), "cut link keeps it from S3"),
+        (lambda run: run.set_link("S1", "S3", loss=0.99), "lost message keeps it from S3"),
+    ],
+)
+def test_the_fault_that_keeps_an_entry_from_a_follower_is_named(cause_fault, facts: str):
+    cluster = led_by("S1", EMPTY)
+    cause_fault(cluster)
+    write(cluster, "x")
+    assert text_of(cluster) == Mentions(f'{facts} … S1 and S2 have "1"; S3 has an empty log')
+
+
+def test_a_deletion_names_its_message_and_is_not_called_a_loss():
+    cluster = led_by("S1", {"S1": "1 3", "S2": "1 3", "S3": "1 2 2"})
+    text = text_of(cluster)
+    assert text == Mentions(
+        'At first, S1 and S2 have "1 3"; S3 has "1 2 2" … AppendEntries from S1 makes S3 delete'
+        ' … 2–3 … all have "1 3"'
+    )
+    assert "although" not in text
+
+
+def test_a_lost_election_names_who_refuses():
+    cluster = led_by("S3", {"S1": "1", "S2": "1", "S3": ""})
+    assert text_of(cluster) == Mentions("S3 … term 2 … does not win … S1 and S2 refuse")
+
+
+def test_several_lost_elections_are_told_together():
+    cluster = led_by("S3", {"S1": "1", "S2": "1", "S3": ""})
+    elect(cluster, "S3")
+    assert text_of(cluster) == Mentions("S3 starts elections for terms 2 and 3 … none … own vote")
+
+
+def test_a_partition_without_effect_is_left_out():
+    cluster = led_by("S1", EMPTY)
+    cluster.partition(["S2"])
+    cluster.partition(["S3"])
+    assert re.findall(r"cuts off (S\d)", text_of(cluster)) == ["S3"]
+
+
+def test_a_vote_for_an_outdated_log_and_the_loss_that_follows_are_pointed_out():
+    cluster = led_by("S1", EMPTY, answer_request_vote=compare_terms_only)
+    write(cluster, "x")
+    cluster.crash("S3")
+    write(cluster, "y")
+    cluster.crash("S1")
+    cluster.restart("S3")
+    elect(cluster, "S3")
+    write(cluster, "z")
+    assert text_of(cluster) == Mentions(
+        "Term 2: S3 wins … log of S2 is more up to date … S2 delete … entry 2 … was committed"
+        " … commit entry 2 … SET z 1 of term 2 in place of the committed SET y 1 of term 1"
+    )
+
+
+def test_a_commit_of_an_earlier_term_is_pointed_out():
+    cluster = led_by("S1", {"S1": "1", "S2": "", "S3": ""}, advance_commit_index=commit_any_term)
+    assert text_of(cluster) == Mentions("S1 commit entry 1, although … earlier term 1")
+
+
+def test_a_commit_without_a_majority_is_pointed_out():
+    cluster = led_by("S1", {**EMPTY, "S4": "", "S5": ""}, advance_commit_index=commit_on_two)
+    cluster.partition(["S1", "S2"])
+    write(cluster, "x")
+    assert text_of(cluster) == Mentions("S1 commit entry 1, although only S1 and S2 have it")
+
+
+def test_entries_that_raft_would_refuse_are_pointed_out():
+    logs = {"S1": "2", "S2": "2", "S3": "1"}
+    cluster = led_by("S1", logs, answer_append_entries=check_index_only)
+    write(cluster, "x")
+    assert text_of(cluster) == Mentions("S3 append entry 2, although S3 … entry 1 of term 2")
+
+
+@pytest.mark.parametrize(
+    "number, facts",
+    [
+        ("5", "late … makes … delete"),
+        ("6", "also appends … which the message does not have"),
+        ("9", "not a majority … more than once"),
+        ("10", "late one from term"),
+    ],
+)
+def test_the_story_of_a_planted_bug_names_its_cause(number: str, facts: str):
+    assert text_of(PLANTED_BUGS[number].reproduce()) == Mentions(facts)
+
+
+def test_a_halt_is_told_briefly():
+    cluster = Cluster(3, seed=1)
+    cluster.client().set("city", "Oslo")
+    cluster.crash("S1")
+    cluster.flip_bit("S1")
+    cluster.restart("S1")
+    last_passage = tell_terms(cluster.trace)[-1].passages[-1]
+    assert last_passage.text == Mentions("S1 halts … damaged")
+    assert len(last_passage.text) < 100
+
+
+@pytest.mark.slow
+def test_the_faults_of_a_live_cluster_are_told():
+    async def write_city(cluster: LiveCluster) -> None:
+        async with LiveClient(cluster.data) as client:
+            await client.set("city", "Oslo")
+
+    with LiveCluster(size=3) as cluster:
+        asyncio.run(write_city(cluster))
+        cluster.crash("S1")
+        cluster.restart("S1")
+        asyncio.run(write_city(cluster))
+        text = text_of(cluster.recording)
+    assert text == Mentions("wins … S1 crashes")
+    assert "before its crash appends" not in text
+
+
+def test_a_long_run_names_neither_commands_nor_each_entry():
+    cluster = Cluster(3, seed=1)
+    for number in range(200):
+        cluster.client().set(f"key{number}", number)
+    text = text_of(cluster)
+    assert text == Mentions("commit entries 1–202 … log that ends with entry 202 of term 1")
+    assert len(text) < CAPTION_CHARACTERS

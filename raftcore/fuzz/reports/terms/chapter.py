@@ -10,11 +10,13 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import join_with_and
 
-LINE_WIDTH = 100
+LINE_WIDTH = 65
+"""An output of this width fits beside a docked lab."""
+
 INDENT = "    "
 
 CAPTION_CHARACTERS = 300
-"""About three lines above a docked lab."""
+"""About five lines of a docked lab."""
 
 MAX_LISTED_ENTRIES = 16
 """A longer log is described by its length and its last term."""

@@ -308,8 +308,8 @@ tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 	@$(if $(NPM),npm run --silent tidy)
 
 # Later versions of soupsieve refuse Python 3.11.4 and older, as in Debian 12. Those of argon2-cffi-bindings and cryptography have no wheel for Intel Macs.
-# With jsonschema 4.25 and later, Jupyter and pytest start 2 s later.
-HELD_BACK := 'soupsieve<3' 'argon2-cffi-bindings<26' 'cryptography<49' 'jsonschema<4.25'
+# Neither has turbohtml, which nbconvert 7.18 needs. With jsonschema 4.25 and later, Jupyter and pytest start 2 s later.
+HELD_BACK := 'soupsieve<3' 'argon2-cffi-bindings<26' 'cryptography<49' 'jsonschema<4.25' 'nbconvert<7.18'
 
 # uv starts from the versions that its output file has. It can't limit the pins to the Pythons up to NEWEST, so sed adds that marker.
 # Afterwards, run make wheel-check.

@@ -39,15 +39,15 @@ def grade_exercise(
         why = f"The notebooks and Python files are larger than {MAX_BYTES // 10**6} MB."
         return Outcome(no_points(exercise, why))
     read_in_time = limited(_read, READ_S, "Reading the submission")
-    outcome: Outcome
     try:
-        cells, definition, outcome = read_in_time(code_files, exercise)
+        reading: tuple[list[SourceCell], Definition, Outcome] = read_in_time(code_files, exercise)
     except NotFound as error:
         return Outcome(no_points(exercise, str(error)))
     except RecursionError:
         return Outcome(no_points(exercise, "The code is nested too deeply."))
     except RuleError as error:
         raise GraderError(str(error)) from None
+    cells, definition, outcome = reading
     sandboxes = SandboxGroup(sandbox.limits.processor_s)
     with closing(Connection(sandbox, sandboxes)) as connection:
         try:

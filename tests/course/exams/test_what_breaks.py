@@ -146,6 +146,8 @@ def test_the_answer_is_the_same_each_time_and_shows_the_votes():
     assert repr(answer) == answer_for(QUICK_CHANGE).text
     assert words_of(answer) == Mentions("Unsafe … 3 servers … Term 1 … Term 1 … has also voted for")
     assert terms_with_two_leaders(replay(QUICK_CHANGE)) == [1]
+    assert len(answer.cluster.server_ids) == 3
+    assert not answer.cluster.config.client_sessions
 
 
 @pytest.mark.parametrize("number", ["16", "18", "20", "23", "24", "28", "33", "34", "42", "46"])
@@ -170,6 +172,25 @@ def test_an_error_in_a_rule_names_the_users_line():
         what_breaks(Rules(advance_commit_index=misspell))
     line = misspell.__code__.co_firstlineno + 1
     assert str(error.value) == Mentions(f"comit_index … line {line} … test_what_breaks.py")
+
+
+@pytest.mark.slow
+def test_a_rule_that_fails_only_after_a_departure_is_not_called_harmless():
+    def assume_equal_logs(me):
+        Rules().start_leading(me)
+        for peer in me.progress.values():
+            peer.match_index = me.log.last_index
+
+    def trust_match_index(me, reply):
+        if me.role == "leader" and reply.term == me.current_term and not reply.success:
+            match_index = me.progress[reply.follower_id].match_index
+            if reply.prev_log_index <= match_index and me.log.term_at(match_index) < reply.term:
+                raise LookupError
+        Rules().handle_append_entries_reply(me, reply)
+
+    rules = Rules(start_leading=assume_equal_logs, handle_append_entries_reply=trust_match_index)
+    with pytest.raises(RuleError, match="LookupError"):
+        what_breaks(rules)
 
 
 def test_a_rule_that_remembers_earlier_runs_is_refused():

@@ -13,6 +13,7 @@ from helpers.rule_changes import (
     commit_any_term,
     commit_on_two,
     compare_terms_only,
+    drop_uncommitted,
 )
 from helpers.seeds import seeds
 from solutions.plain_raft import PlainRaft
@@ -174,6 +175,39 @@ def test_several_lost_elections_are_told_together():
     assert text_of(cluster) == Mentions("S3 starts elections for terms 2 and 3 … none … own vote")
 
 
+def test_a_split_vote_is_told_with_the_most_votes_and_without_the_unchanged_logs():
+    cluster = by_hand({**EMPTY, "S4": ""})
+    cluster.set_link("S1", "S4", delay_ms=50)
+    cluster.set_link("S2", "S3", delay_ms=50)
+    cluster.time_out("S1")
+    elect(cluster, "S2")
+    text = text_of(cluster)
+    assert text == Mentions("S1 and S2 start elections for term 1 … more than 2 votes")
+    assert "Now" not in text
+
+
+def test_several_entries_are_told_in_the_plural():
+    cluster = led_by("S1", EMPTY, start_leading=drop_uncommitted)
+    cluster.crash("S3")
+    for client, key in (("C1", "x"), ("C2", "y")):
+        cluster.submit(f"SET {key} 1", client=client, through="S1")
+    cluster.run_for(100)
+    cluster.crash("S2")
+    cluster.restart("S2")
+    elect(cluster, "S2")
+    assert text_of(cluster) == Mentions(
+        "appends entries 1–2 … copies them to S2 … S2 deletes entries 1–2, although they were"
+        " committed … own commit index is only 0"
+    )
+
+
+def test_a_command_that_fails_is_not_told_as_a_success():
+    cluster = led_by("S1", EMPTY)
+    cluster.submit("CAS x 1 2", through="S1")
+    cluster.run_for(100)
+    assert text_of(cluster) == Mentions("tells C1 that CAS … has failed")
+
+
 def test_a_partition_without_effect_is_left_out():
     cluster = led_by("S1", EMPTY)
     cluster.partition(["S2"])
@@ -186,12 +220,14 @@ def test_a_vote_for_an_outdated_log_and_the_loss_that_follows_are_pointed_out():
     write(cluster, "x")
     cluster.crash("S3")
     write(cluster, "y")
+    write(cluster, "w")  # This tells S2 that y is committed.
     cluster.crash("S1")
     cluster.restart("S3")
     elect(cluster, "S3")
     write(cluster, "z")
     assert text_of(cluster) == Mentions(
-        "Term 2: S3 wins … log of S2 is more up to date … S2 delete … entry 2 … was committed"
+        "Term 2: S3 wins … log of S2 is more up to date … S2 delete … entries 2–3 … were committed"
+        " … S2 had already applied"
         " … commit entry 2 … SET z 1 of term 2 in place of the committed SET y 1 of term 1"
     )
 
@@ -252,6 +288,7 @@ def test_the_faults_of_a_live_cluster_are_told():
         asyncio.run(write_city(cluster))
         text = text_of(cluster.recording)
     assert text == Mentions("wins … S1 crashes")
+    assert re.search("S1 crashes and restarts|S1 is restarted", text)
     assert "before its crash appends" not in text
 
 

@@ -22,7 +22,7 @@ LIMIT_MS = 30_000
 @pytest.fixture
 def open_page(
     browser: Browser, browser_errors: list[str], tmp_path: Path
-) -> Iterator[Callable[[Cluster], Page]]:
+) -> Iterator[Callable[..., Page]]:
     """Exports a run and opens its page.
 
     Fails at the end if the page wrote to the console or sent a request.
@@ -34,7 +34,9 @@ def open_page(
     page.on("pageerror", lambda error: browser_errors.append(f"exception: {error}"))
     page.on("request", lambda request: asked.append(request.url))
 
-    def open_run(cluster: Cluster) -> Page:
+    def open_run(cluster: Cluster, first_script: str = "") -> Page:
+        if first_script:
+            page.add_init_script(first_script)
         path = tmp_path / "run.html"
         to_html(cluster, path)
         page.goto(path.as_uri())
@@ -156,8 +158,21 @@ changes.
 """
 
 
-def test_messages_have_their_shape_after_the_page_was_hidden(open_page, failover):
-    page = open_page(failover)
+REPORT_LATE = """window.IntersectionObserver = class extends IntersectionObserver {
+    constructor(report, options) {
+        const entries = [];
+        super((news) => {
+            if (!entries.length) setTimeout(() => report(entries.splice(0)), 500);
+            entries.push(...news);
+        }, options);
+    }
+}"""
+"""Reports several changes of visibility at once, as a busy browser does."""
+
+
+@pytest.mark.parametrize("is_busy", [False, True])
+def test_messages_have_their_shape_after_the_page_was_hidden(open_page, failover, is_busy: bool):
+    page = open_page(failover, REPORT_LATE if is_busy else "")
     sent = next(
         event
         for event in failover.trace
@@ -165,7 +180,10 @@ def test_messages_have_their_shape_after_the_page_was_hidden(open_page, failover
     )
     point_at(page, (sent.at_ms + 4) / failover.now_ms)
     expect(page.locator(".rl-ring .messages .flight")).not_to_have_count(0)
+    page.wait_for_timeout(600 if is_busy else 0)  # until the first report has been made
     page.evaluate(HIDE_BRIEFLY)
+    page.wait_for_timeout(600 if is_busy else 0)
+    page.wait_for_function(f"() => !({WIDEST_SHAPE})()", timeout=LIMIT_MS)  # it still moves
     assert page.wait_for_function(WIDEST_SHAPE, timeout=LIMIT_MS).json_value() > 10
 
 

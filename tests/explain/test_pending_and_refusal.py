@@ -593,3 +593,11 @@ def test_a_refusal_by_a_custom_rule_is_why_an_entry_is_not_committed() -> None:
     cluster.time_out("S1")
     cluster.run_for(100)
     assert why_not_committed(cluster.view, 1) == Mentions("S2 … refused … prevLogIndex 0")
+
+
+def test_a_command_that_was_just_queued_names_the_one_before_it():
+    cluster = led_by_s1()
+    cluster.submit("SET city Oslo", client="C1")
+    cluster.run_for(1)
+    operation = cluster.submit("SET river Glomma", client="C1")
+    assert why_pending(cluster.view, operation) == Mentions("one command at a time … SET city Oslo")

@@ -111,3 +111,13 @@ def test_the_search_for_a_new_leader_is_not_the_clients_time() -> None:
     operation = cluster.recording.operations.iloc[1]
     assert operation["retry_ms"] > operation["latency_ms"] / 2
     client_latency(cluster)
+
+
+def test_under_load_runs_the_given_node() -> None:
+    assert under_load(1, size=3, node=OpaqueRaft, run_ms=0).view.has_nodes
+
+
+def test_a_throughput_that_retries_have_lowered_is_named_in_the_warning() -> None:
+    cluster = under_load(0, size=3, loss=0.2, always_busy=True, run_ms=2_000)
+    with pytest.warns(UserWarning, match=r"^answered_per_s .* the clients' own time"):
+        throughput(cluster)

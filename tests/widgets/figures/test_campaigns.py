@@ -258,3 +258,8 @@ def test_a_sweep_names_the_points_at_which_no_run_has_a_value() -> None:
     for by, missing_values in [(None, "150"), ("size", "70, 150")]:
         note = sweep(table, "delay_ms", "availability", by).layout.title.subtitle.text
         assert note.replace("<br>", " ").strip().endswith(f"delay_ms {missing_values}")
+
+
+def test_the_axis_of_a_share_shows_percentages_and_nothing_below_zero():
+    axis = sweep(TABLE, "size", "split").layout.yaxis
+    assert (axis.tickformat, axis.rangemode) == ("~%", "nonnegative")

@@ -276,3 +276,8 @@ def test_the_event_feed_shows_a_swap() -> None:
         f"action: use answer_request_vote = {__name__}:deny_all on S2",
         "action: use Raft's own rules on all servers",
     ]
+
+
+def test_rules_for_an_unknown_server_are_refused_with_its_name():
+    with pytest.raises(ServerNotFound, match="S7"):
+        Cluster(size=3, rules={"S7": Rules()})

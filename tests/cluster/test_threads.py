@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from threading import Event
+from threading import Event, Thread
 
 import pytest
 
@@ -99,3 +99,19 @@ def test_a_subscriber_in_another_thread_gets_every_event_once_and_in_order() -> 
         taken = reading.result()
     taken += reader.take()
     assert taken == list(cluster.trace)
+
+
+def test_a_thread_that_holds_the_lock_does_not_wait_for_the_owner_of_the_clock():
+    """The owner needs the lock for its next step, so the two would wait for each other."""
+    cluster = Cluster(size=3)
+    simulation = cluster._simulation
+
+    def run_with_lock():
+        with simulation.lock:
+            cluster.run_for(1)
+
+    thread = Thread(target=run_with_lock, daemon=True)
+    with simulation.own_clock():
+        thread.start()
+        thread.join(timeout=30)
+        assert cluster.now_ms == 1

@@ -176,19 +176,19 @@ def test_an_error_in_a_rule_names_the_users_line():
 
 @pytest.mark.slow
 def test_a_rule_that_fails_only_after_a_departure_is_not_called_harmless():
-    def assume_equal_logs(me):
+    def claim_an_entry(me):
         Rules().start_leading(me)
         for peer in me.progress.values():
-            peer.match_index = me.log.last_index
+            peer.match_index = me.log.last_index + 1
 
-    def trust_match_index(me, reply):
-        if me.role == "leader" and reply.term == me.current_term and not reply.success:
-            match_index = me.progress[reply.follower_id].match_index
-            if reply.prev_log_index <= match_index and me.log.term_at(match_index) < reply.term:
-                raise LookupError
-        Rules().handle_append_entries_reply(me, reply)
+    def fail(me, reply):
+        raise LookupError
 
-    rules = Rules(start_leading=assume_equal_logs, handle_append_entries_reply=trust_match_index)
+    rules = Rules(
+        start_leading=claim_an_entry,
+        handle_append_entries_reply=fail,
+        advance_commit_index=lambda _: None,  # so that the claim can't lose a write
+    )
     with pytest.raises(RuleError, match="LookupError"):
         what_breaks(rules)
 

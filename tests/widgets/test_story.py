@@ -9,6 +9,7 @@ from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.course import can_arise
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.initial_logs import FIGURE_7
 from widgets import Lab, Step, Story
 from widgets.play import player as player_module
 from widgets.play.frame import Frame, LabState
@@ -149,16 +150,7 @@ def test_bad_input_is_named(cluster: Cluster, make: Callable[[Cluster], object],
 
 
 def test_without_steps_figure_7_takes_about_one_step_for_each_term():
-    logs = {
-        "S1": "1 1 1 4 4 5 5 6 6 6",
-        "S2": "1 1 1 4 4 5 5 6 6",
-        "S3": "1 1 1 4",
-        "S4": "1 1 1 4 4 5 5 6 6 6 6",
-        "S5": "1 1 1 4 4 5 5 6 6 6 7 7",
-        "S6": "1 1 1 4 4 4 4",
-        "S7": "1 1 1 2 2 2 3 3 3 3 3",
-    }
-    steps = Story("Figure 7", can_arise(logs, term=8, leader="S1").cluster).steps
+    steps = Story("Figure 7", can_arise(FIGURE_7, term=8, leader="S1").cluster).steps
     captions = " ".join(step.caption for step in steps)
     assert len(steps) <= 10
     assert max(len(step.caption) for step in steps) <= 300

@@ -66,8 +66,8 @@ def wait_until(page: Page, holds: Callable[[], bool]) -> None:
 def scroll_to_plot(page: Page) -> Locator:
     """Scrolls to the live plot, which is drawn only in sight, and waits until it is drawn.
 
-    The plot's node can be replaced meanwhile, because the kernel sends an output again if the page
-    reported an older version. Playwright's `scroll_into_view_if_needed` would fail then.
+    An update of its output can replace the plot's node meanwhile. Playwright's
+    `scroll_into_view_if_needed` would fail then.
     """
     plot = page.locator(".rl-live-plot")
     plot.wait_for(timeout=3 * LIMIT_MS)

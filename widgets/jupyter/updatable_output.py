@@ -1,19 +1,19 @@
-"""An output of a cell that the kernel can replace later, even after a reload of the page.
+"""An output of a cell that the kernel can replace later.
 
-A notebook does not save display ids, so only the page that ran the cell follows Jupyter's updates.
-These outputs also have an id and a version in their metadata, which js/heartbeat.js looks for.
+A notebook does not save display ids, so only the page that ran the cell follows the updates, and
+only until it is reloaded. No other page may apply them: with real-time collaboration, the shared
+notebook would keep each page's copy of the output.
 """
 
 from typing import Any
 from uuid import uuid4
-from weakref import ref
 
 from IPython.display import DisplayHandle, display
 
 from widgets.jupyter import cell_outputs
 
-_outputs: "dict[str, ref[UpdatableOutput]]" = {}
-"""The displayed outputs by id. A WeakValueDictionary could lose an interrupt in its callback."""
+_postponed: "set[UpdatableOutput]" = set()
+"""The outputs that were updated while a cell captured all output."""
 
 
 class UpdatableOutput:
@@ -23,12 +23,6 @@ class UpdatableOutput:
         self._id = uuid4().hex
         self._handle: DisplayHandle | None = None
         self._data: dict[str, Any] = {}
-        self._is_in_editor = False
-        self._version = 0
-        """Counts the updates. It is written after `_data` and read before it.
-
-        That order keeps old data from ever being sent with a new version.
-        """
 
     @property
     def is_displayed(self) -> bool:
@@ -36,46 +30,26 @@ class UpdatableOutput:
 
     def display(self, data: dict[str, Any]) -> None:
         """Display this data in the running cell, and wherever it was displayed before."""
-        _forget_unused_outputs()
-        _outputs[self._id] = ref(self)
-        self._is_in_editor = cell_outputs.is_in_editor()
         self._data = data
-        self._version += 1
-        self._handle = display(data, raw=True, metadata=self._metadata(), display_id=self._id)
+        self._handle = display(data, raw=True, display_id=self._id)
+        cell_outputs.call_after_cells(_send_postponed)
 
     def update(self, data: dict[str, Any]) -> None:
         """Replace the data wherever it was displayed."""
         self._data = data
-        self._version += 1
-        self._send()
+        self.send()
 
-    def catch_up(self, version: int) -> None:
-        """Send the data again if it is newer than this version."""
-        if version < self._version:
-            self._send()
-
-    def _send(self) -> None:
-        # A captured update would become part of the cell's result. The page asks for it later.
-        if self._handle is not None and not cell_outputs.is_output_captured():
-            metadata = self._metadata()
-            self._handle.update(self._data, raw=True, metadata=metadata)
-
-    def _metadata(self) -> dict[str, Any]:
-        # If metadata changes, VS Code rewrites the cell's outputs from an old list, and loses some.
-        if self._is_in_editor:
-            return {}
-        return {"raft_lab": {"id": self._id, "version": self._version}}
+    def send(self) -> None:
+        """Send the latest data now, or after the cell if it would become part of its result."""
+        if self._handle is None:
+            return
+        if cell_outputs.is_output_captured():
+            _postponed.add(self)
+        else:
+            self._handle.update(self._data, raw=True)
 
 
-def refresh_output(output_id: str, version: int) -> None:
-    """Resend an output if the page's `version` is old. Unknown ids are from another kernel."""
-    reference = _outputs.get(output_id)
-    output = reference() if reference else None
-    if output is not None:
-        output.catch_up(version)
-
-
-def _forget_unused_outputs() -> None:
-    for output_id, reference in list(_outputs.items()):
-        if reference() is None:
-            _outputs.pop(output_id, None)
+def _send_postponed(_result: object) -> None:
+    for output in tuple(_postponed):
+        _postponed.discard(output)
+        output.send()

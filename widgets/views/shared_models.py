@@ -17,7 +17,6 @@ from widgets.assets import read_assets
 from widgets.jupyter import busy_kernel, cell_outputs
 from widgets.jupyter.browser_messages import handle_beside_cells, is_in_subshell
 from widgets.jupyter.lost_updates import NumberedUpdates, resend_states
-from widgets.jupyter.updatable_output import refresh_output
 from widgets.views.presence import can_hear_pages, presence
 
 LOADER = read_assets("js/dist/view_loader.js")
@@ -72,10 +71,6 @@ class Heartbeat(NumberedUpdates, AnyWidget):
     def _on_answer(self, _widget: object, content: dict[str, Any], _buffers: object) -> None:
         presence.hear(cell_outputs.current_page())
         self.has_subshell = is_in_subshell()
-        # The answer names the updatable outputs that the page shows, and which version it has of
-        # each.
-        for output in content["outputs"]:
-            refresh_output(output["id"], output["version"])
         if "first_lost_update" in content:
             resend_states(content["first_lost_update"])
 

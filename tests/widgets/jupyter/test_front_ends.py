@@ -110,6 +110,7 @@ def test_running_a_cell_again_closes_its_lab(notebook: Notebook) -> None:
 
 @pytest.mark.parametrize("front_end", ["VS Code"])
 def test_an_update_keeps_the_metadata_of_its_output(notebook: Notebook) -> None:
+    """If it changes, VS Code rewrites the cell's outputs from an old list, and loses some."""
     code = "labs.append(Lab(Cluster(), playing=False)); display(*labs); labs[0].run.run_for(300)"
     outputs = [content for content in notebook.run(code, "lab") if content.get("transient")]
     picture, *others = outputs

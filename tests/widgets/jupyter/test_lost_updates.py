@@ -22,7 +22,7 @@ def updates(monkeypatch: pytest.MonkeyPatch) -> list[dict[str, Any]]:
 
 
 def answer_roll_call(**details: int) -> None:
-    heartbeat()._handle_custom_msg({"type": "ConfirmPresence", "outputs": [], **details}, [])
+    heartbeat()._handle_custom_msg({"type": "ConfirmPresence", **details}, [])
 
 
 def test_only_the_open_widgets_that_may_have_lost_an_update_are_sent_again(

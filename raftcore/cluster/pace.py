@@ -13,10 +13,10 @@ class Pace(Protocol):
     def check_in(self, simulation: object) -> bool:
         """Report that a call is using this simulation, and return whether it is in slow motion."""
 
-    def wait_for_time(self, now_ms: float, due_ms: float) -> float:
+    def wait_for_time(self, simulation: object, now_ms: float, due_ms: float) -> float:
         """Return the time up to which the call may run. Its next step is at `due_ms`."""
 
-    def wait_for_action(self, now_ms: float) -> bool:
+    def wait_for_action(self, simulation: object, now_ms: float) -> bool:
         """Return whether the call may take an action."""
 
     def timeout_advice(self, simulation: object) -> str:

@@ -21,11 +21,11 @@ class RandomPace:
     def check_in(self, simulation: object) -> bool:
         return self._random.random() < 0.9 or not self.requests
 
-    def wait_for_time(self, now_ms: float, due_ms: float) -> float:
+    def wait_for_time(self, simulation: object, now_ms: float, due_ms: float) -> float:
         self.requests += 1
         return self._random.choice([now_ms, due_ms, now_ms + 0.3, now_ms + 7, now_ms + 40])
 
-    def wait_for_action(self, now_ms: float) -> bool:
+    def wait_for_action(self, simulation: object, now_ms: float) -> bool:
         return self._random.random() < 0.5
 
     def timeout_advice(self, simulation: object) -> str:

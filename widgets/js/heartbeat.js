@@ -1,6 +1,7 @@
 // The script of the heartbeat model; each page has one. It tells the kernel that the page is still
-// open (presence.py), and reports lost messages (lost_updates.py). It uses no timer, since browsers
-// slow down timers in background tabs.
+// open (presence.py), reports lost messages (lost_updates.py), and reveals the line about slow
+// motion (slow_motion_line.py). It uses no timer, since browsers slow down timers in background
+// tabs.
 
 import { isKernelGone, parseTexts } from "./kernel_model.js";
 import { watchUpdates } from "./lost_updates.js";
@@ -9,10 +10,27 @@ import loader from "./view_loader.js";
 /** The shortest time between confirmations. All views ask for one at about the same time. */
 const MIN_INTERVAL_MS = 1000;
 
+/**
+ * Reveals the outputs that are true only while their cell runs. They are hidden otherwise, so a
+ * notebook that was saved meanwhile does not show them.
+ * @param {any} model
+ */
+function revealRunningCell(model) {
+  const style = document.head.appendChild(document.createElement("style"));
+  const update = () => {
+    const cssClass = isKernelGone(model) ? "" : model.get("running_cell");
+    style.textContent = cssClass && `.${cssClass}[hidden] { display: block !important }`;
+  };
+  model.on("change:running_cell comm_live_update", update);
+  model.on("destroy", () => style.remove());
+  update();
+}
+
 export default {
   /** @param {{ model: any }} context */
   initialize({ model }) {
     loader.initialize({ model });
+    revealRunningCell(model);
     const { send } = parseTexts(model);
     const updates = watchUpdates();
     let confirmedAt = Number.NEGATIVE_INFINITY;

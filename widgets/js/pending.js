@@ -19,7 +19,7 @@ const AUTOMATIC = ["HoldIntroduction", "ResizePlot", "ResizeWindow", "ScrollLog"
  * @param {Model} [heartbeat]
  */
 export function isBlockedByCell(heartbeat) {
-  return Boolean(heartbeat?.get("is_cell_running") && !heartbeat.get("has_subshell"));
+  return Boolean(heartbeat?.get("running_cell") && !heartbeat.get("has_subshell"));
 }
 
 /**

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from inspect import currentframe
 from traceback import walk_stack
 from typing import Any, Protocol
+from uuid import uuid4
 
 from IPython.core.getipython import get_ipython
 from ipywidgets import interactive
@@ -21,6 +22,12 @@ class Closable(Protocol):
 
     def close(self) -> None: ...
 
+
+BETWEEN_CELLS = -1
+
+_KERNEL_ID = uuid4().hex[:8]
+
+_execution_count = 0
 
 _outputs: dict[object, tuple[object, list[Closable]]] = {}
 """For each place, its latest owner and that owner's outputs."""
@@ -122,9 +129,28 @@ def is_output_captured() -> bool:
 
 
 def execution_count() -> int:
-    """A number that grows with each cell that runs."""
-    shell = get_ipython()
-    return 0 if shell is None else int(shell.execution_count)
+    """A number that grows with each cell that starts while no other is running.
+
+    Unlike IPython's own count, it stays the same if a subshell's console runs a line meanwhile.
+    """
+    return _execution_count
+
+
+def running_cell() -> int:
+    """A number that identifies this execution of the running cell, or BETWEEN_CELLS."""
+    count = execution_count()
+    return count if is_cell_running() else BETWEEN_CELLS
+
+
+def execution_css_class() -> str:
+    """A CSS class for the latest execution. No other execution in any kernel has the same."""
+    return f"rl-execution-{_KERNEL_ID}-{execution_count()}"
+
+
+def _count_execution(_info: object) -> None:
+    global _execution_count  # noqa: PLW0603
+    if not is_cell_running():
+        _execution_count += 1
 
 
 def current_page() -> str | None:
@@ -150,3 +176,5 @@ def _kernel() -> Any:
 
 _import_message = _current_message()
 """The request that imported the lab. Unlike a callback's request, it reveals the front end."""
+
+call_before_cells(_count_execution)

@@ -4,7 +4,7 @@ Each run is wrapped in a `Branch`. A gesture is one click or call by the user, w
 several actions; Undo takes them back together. A recipe is a prepared run from the lab's menu.
 """
 
-from bisect import bisect_left
+from bisect import bisect_right
 from contextlib import closing
 from typing import Self, cast
 
@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.gestures import slider_setting
+from raftcore.cluster.gestures import Gesture, slider_setting
 from raftcore.cluster.run_progress import RunProgress
 from raftcore.trace.diff import Cursor, Difference, advance_to_difference
 from raftcore.trace.handle import fixed_run
@@ -72,6 +72,9 @@ class Branch:
         self._title = title or (f"run {number}" if parent is None else f"fork at {at_ms:,.0f} ms")
         self._inherited = inherited
         self._is_named = False
+        self._gesture_positions: dict[Gesture, list[int]] = {}
+        """The positions of each gesture among the first `_indexed_count` requests."""
+        self._indexed_count = 0
         self.is_undo = False
         self.recipe = ""
         self.checker = RunChecker(run)
@@ -134,14 +137,25 @@ class Branch:
             self._is_named = True
         return self._title
 
+    def latest_gesture(self, at_ms: float) -> GestureActions | None:
+        """The gesture that Undo would take back at this time, if any."""
+        requests = self.adapter.requested_actions
+        count = bisect_right(requests, at_ms, key=lambda request: request.requested_ms)
+        for position in reversed(range(count)):
+            request = requests[position]
+            begins_gesture = request.requested_ms == request.gesture.at_ms
+            if begins_gesture and not request.is_void:
+                return self.gesture_at(position)
+        return None
+
     def gesture_at(self, position: int) -> GestureActions:
         """The gesture that `requested_actions[position]` belongs to."""
         requests = self.adapter.requested_actions
+        for index in range(self._indexed_count, len(requests)):
+            self._gesture_positions.setdefault(requests[index].gesture, []).append(index)
+            self._indexed_count = index + 1
         gesture = requests[position].gesture
-        start = bisect_left(requests, gesture.at_ms, key=lambda request: request.requested_ms)
-        positions = [
-            index for index in range(start, len(requests)) if requests[index].gesture is gesture
-        ]
+        positions = self._gesture_positions[gesture]
         actions = [requests[index].action for index in positions if not requests[index].is_void]
         settings = set(map(slider_setting, actions))
         # Dragging a slider changes one setting many times, and only the last value is of interest.

@@ -122,6 +122,13 @@ class ForkBuilder:
         )
 
 
+def undo_text(moment: RunMoment) -> str:
+    """What `undo_fork` would take back, or ""."""
+    is_live = moment.branch.seed is None
+    gesture = None if is_live else moment.branch.latest_gesture(moment.at_ms)
+    return gesture.text if gesture else ""
+
+
 def undo_fork(moment: RunMoment) -> ForkBuilder:
     """Begin a fork that leaves out the latest gesture up to this moment.
 
@@ -129,16 +136,13 @@ def undo_fork(moment: RunMoment) -> ForkBuilder:
     """
     if moment.branch.run.scenario.live:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
+    gesture = moment.branch.latest_gesture(moment.at_ms)
+    if gesture is None:
+        raise ControlError("nothing has been done in this run yet")
     requests = moment.branch.adapter.requested_actions
-    for position in reversed(range(len(requests))):
-        request = requests[position]
-        begins_gesture = request.requested_ms == request.gesture.at_ms
-        if begins_gesture and not request.is_void and request.requested_ms <= moment.at_ms:
-            gesture = moment.branch.gesture_at(position)
-            first_ms = min(requests[index].action.at_ms for index in gesture.positions)
-            # An action that is still scheduled is cancelled without going back in time.
-            return ForkBuilder(moment.branch, min(first_ms, moment.at_ms), undone=gesture)
-    raise ControlError("nothing has been done in this run yet")
+    first_ms = min(requests[position].action.at_ms for position in gesture.positions)
+    # An action that is still scheduled is cancelled without going back in time.
+    return ForkBuilder(moment.branch, min(first_ms, moment.at_ms), undone=gesture)
 
 
 class Forks:

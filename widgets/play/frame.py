@@ -74,6 +74,7 @@ class LabState(Struct, frozen=True, kw_only=True):
         confirmation: What the latest command did, or "".
         memory_warning: Why the memory limit has paused the lab, or "".
         fork_prompt: The offer to fork for an action in the past or on a recording, or "".
+        undo_text: What Undo would take back, such as "crash S1", or "".
         clipboard: The latest text to be copied.
         submitted: How many commands the user has submitted with the lab's controls.
         own_request: The latest of those commands, while it takes precedence over other requests.
@@ -90,6 +91,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     confirmation: str = ""
     memory_warning: str = ""
     fork_prompt: str = ""
+    undo_text: str = ""
     story: StoryProgress | None = None
     fork_progress: ForkProgress | None = None
     clipboard: ClipboardText = ClipboardText()

@@ -42,7 +42,7 @@ from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.times import is_later
 from widgets.play.commands import ClusterCommand, Question, SubmitText
-from widgets.play.forks import ForkBuilder, Forks, PendingAction, undo_fork
+from widgets.play.forks import ForkBuilder, Forks, PendingAction, undo_fork, undo_text
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
 from widgets.play.frame_source import FrameObserver, FrameSource, RunMoment
 from widgets.play.introduction import Introduction, rehearse
@@ -380,12 +380,12 @@ class Player:
 
     def undo_now(self) -> None:
         """Take back the latest action up to the moment shown, and return when that is done."""
-        self._forks.require_none()
-        builder = undo_fork(self.playhead.moments[0])
+        with self._lock:
+            self._forks.require_none()
+            builder = undo_fork(self.playhead.moments[0])
         builder.complete()
         with self._lock:
             self._add_fork(builder)
-            self.slow_motion.hold()
         self._pacer.wake()
 
     def delete_run(self, number: int) -> None:
@@ -700,6 +700,7 @@ class Player:
             confirmation=self.confirmation,
             memory_warning=self._memory_warning,
             fork_prompt=self.fork_prompt,
+            undo_text=undo_text(moments[0]),
             story=self._introduction.story if self._introduction else self.story,
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,

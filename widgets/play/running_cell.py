@@ -17,6 +17,10 @@ NO_SWITCH_DURING_CELL = (
     "the lab can't undo, fork or switch runs while a cell is running; "
     "wait for the cell to finish or stop it (■ in the toolbar), then click again"
 )
+NO_UNDO_DURING_CELL = (
+    "the lab can't undo while a cell is running, and Undo takes back only the latest action, "
+    "which may be the cell's; to end a fault, use Restart or Heal"
+)
 
 
 class SwitchRefusedError(ControlError):
@@ -27,6 +31,8 @@ class Click:
     """A command from the browser, with what the kernel was doing when it arrived."""
 
     def __init__(self, command: UiCommand) -> None:
+        is_undo = command.get("type") == "Undo"
+        self.refusal = NO_UNDO_DURING_CELL if is_undo else NO_SWITCH_DURING_CELL
         self._execution_count = cell_outputs.execution_count()
         self._came_during_cell = WAITED_FOR_CELL in command or cell_outputs.is_cell_running()
 
@@ -61,4 +67,4 @@ def require_no_cell_since_click() -> None:
     """Raise SwitchRefusedError if this thread carries out a click that overlaps a cell."""
     click = current_click()
     if click and click.overlaps_cell():
-        raise SwitchRefusedError(NO_SWITCH_DURING_CELL)
+        raise SwitchRefusedError(click.refusal)

@@ -4,24 +4,28 @@ It lasts for a block of `Lab.slow_motion`, or from a click to the end of the run
 applies to all of the user's threads. A call still owns the clock and takes every step
 (raftcore/cluster/pace.py). The player hands it the slices that it would otherwise run itself.
 
-A call waits only while somebody can watch it and continue it. Otherwise it runs at full speed.
+A call waits only while somebody can watch it and continue it, and until its cell is interrupted.
+Otherwise it runs at full speed.
 """
 
 import sys
 import time
 from _thread import RLock
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from math import inf
 from threading import current_thread, main_thread
 from typing import NamedTuple, Protocol
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from raftcore import Cluster
 from raftcore._support.console import is_unattended
-from raftcore._support.interrupts import Uninterrupted
 from raftcore.cluster.cluster import simulation_of
 from raftcore.cluster.simulation import Simulation, is_held_here
-from widgets.jupyter import busy_kernel, cell_outputs
+from widgets.jupyter import busy_kernel
+from widgets.jupyter.cell_interrupts import is_cell_interrupted, watch_interrupts
+from widgets.jupyter.cell_outputs import BETWEEN_CELLS, running_cell
 from widgets.play.code_speed import CodeSpeed
 from widgets.play.pacer import Wakeup
 from widgets.play.playhead import NOTABLE_WITHIN_MS, Playhead
@@ -47,8 +51,6 @@ MAX_CREDIT_MS = 200.0
 
 POLL_S = 0.02
 
-BETWEEN_CELLS = -1
-
 TIMEOUT_ADVICE = (
     "This call ran at full speed. Inside `with lab.slow_motion():`, it waits at the lab's speed, "
     "so that you have time to repair the fault."
@@ -65,11 +67,33 @@ class Playback(Protocol):
     def is_telling_story(self) -> bool: ...
 
 
-class _Step(NamedTuple):
-    """A click on a step button: calls continue until `has_arrived()`, but not past `limit_ms`."""
+class _Permit(NamedTuple):
+    """Calls may advance this run up to `until_ms`. A step ends sooner, once `has_arrived()`."""
 
-    has_arrived: Callable[[], bool]
-    limit_ms: float
+    simulation: Simulation | None
+    until_ms: float
+    has_arrived: Callable[[], bool] | None = None
+
+
+class _State(Struct, frozen=True):
+    """All that decides whether calls wait. Cells are numbered by `running_cell`.
+
+    Attributes:
+        blocks: Maps a token for each open block to the cell that opened it.
+        clicked_cell: The latest cell during which the user has clicked, if any.
+        full_speed_cell: The latest cell during which the user has chosen full speed, if any.
+        has_had_call: Whether the user's code has used the cluster since slow motion began.
+        expected_until_s: Up to this real time, calls wait even though no browser shows the lab.
+        latest_wait_s: When a call last asked for time, or had to wait with an action.
+    """
+
+    blocks: Mapping[object, int] = {}
+    clicked_cell: int | None = None
+    full_speed_cell: int | None = None
+    has_had_call: bool = False
+    permit: _Permit | None = None
+    expected_until_s: float = 0.0
+    latest_wait_s: float = 0.0
 
 
 class SlowMotion:
@@ -82,30 +106,17 @@ class SlowMotion:
         self._player = player
         self._playhead: Playhead | None = playhead
         self._player_locks = (lifecycle_lock, playhead.lock)
-
-        # Whether it is on. Cells are numbered by `_running_cell`.
-        self._blocks: dict[object, int] = {}
-        """Maps a token for each open block to the cell that opened it."""
-        self._clicked_cell: int | None = None
-        """The latest cell during which the user has clicked."""
-        self._full_speed_cell: int | None = None
-        """The latest cell during which the user has chosen full speed."""
-        self._cancelled_cell: int | None = None
-        """The latest cell whose wait was interrupted without a KeyboardInterrupt (`_wait`)."""
-        self._has_had_call = False
-        """Whether the user's code has used the cluster since slow motion began."""
-        self._expected_until_s = time.monotonic() + MAX_OPENING_S
-        """Up to this real time, calls wait even though no browser shows the lab."""
-
-        # How far calls may go.
-        self._allowed_ms = -inf
-        self._step: _Step | None = None
+        self._state = _State(expected_until_s=time.monotonic() + MAX_OPENING_S)
+        """Any thread may read it. Only `_change` replaces it."""
+        self._lock = RLock()
+        """Held to replace the state. No other lock is taken while it is held."""
         self._wakeup = Wakeup()
         """Only the clock's owner waits for this."""
-        self._latest_wait_s = -inf
-        """The real time at which a call last asked for time, or had to wait with an action."""
-
         self._line = SlowMotionLine()
+
+    def _change(self, **fields: object) -> None:
+        with self._lock:
+            self._state = replace(self._state, **fields)
 
     # ---- beginning and ending
 
@@ -120,38 +131,46 @@ class SlowMotion:
     def block(self) -> Iterator[None]:
         """Slow motion for a `with` block."""
         token = object()
-        self._prepare()
+        watch_interrupts()
         try:
-            self._blocks[token] = _running_cell()
+            with self._lock:
+                self._begin(blocks={**self._state.blocks, token: running_cell()})
             yield
         finally:
-            self._blocks.pop(token, None)
-            if not self._blocks and self._full_speed_cell == BETWEEN_CELLS:
-                self._full_speed_cell = None
+            with self._lock:
+                blocks = dict(self._state.blocks)
+                blocks.pop(token, None)
+                self._change(blocks=blocks)
+                if not blocks and self._state.full_speed_cell == BETWEEN_CELLS:
+                    self._change(full_speed_cell=None)
             self.update()
 
     def note_click(self) -> None:
-        """Slow motion for the rest of the running cell, if there is one.
+        """Slow motion for the rest of the running cell, or of its block if it is in one."""
+        cell = running_cell()
+        with self._lock:
+            if cell != BETWEEN_CELLS and cell not in self._state.blocks.values():
+                self._begin(clicked_cell=cell)
 
-        If that cell is in a block, slow motion still ends with the block.
-        """
-        cell = _running_cell()
-        if cell != BETWEEN_CELLS and not self._has_block_of(cell):
-            self._prepare()
-            self._clicked_cell = cell
+    def _begin(self, **cause: object) -> None:
+        if not self.is_on:
+            self._change(permit=None, has_had_call=False)
+        self._change(**cause)
+        if simulation := self._simulation:
+            simulation.pace = self
 
     def forget_click(self) -> None:
         """End the slow motion that a click has begun. A block continues."""
-        self._clicked_cell = None
+        self._change(clicked_cell=None)
 
     def choose_full_speed(self) -> None:
         """For the rest of the running cell, calls wait only while the lab is paused."""
         if self.is_on:
-            self._full_speed_cell = _running_cell()
+            self._change(full_speed_cell=running_cell())
 
     def expect_browser(self) -> None:
         """Give a browser time to show the lab, which is about to be displayed."""
-        self._expected_until_s = time.monotonic() + MAX_OPENING_S
+        self._change(expected_until_s=time.monotonic() + MAX_OPENING_S)
 
     def close(self) -> None:
         """Let all calls run at full speed from now on, and release the runs."""
@@ -159,36 +178,30 @@ class SlowMotion:
         self.hold()
         self._line.update("")
 
-    def _prepare(self) -> None:
-        if not self.is_on:
-            self.hold()
-            self._has_had_call = False
-        if simulation := self._simulation:
-            simulation.pace = self
-
     # ---- the state
 
     @property
     def is_on(self) -> bool:
-        """Whether a block or a click has asked for slow motion."""
-        is_clicked = self._clicked_cell is not None and self._clicked_cell == _running_cell()
-        is_cancelled = self._cancelled_cell is not None and self._cancelled_cell == _running_cell()
-        return (bool(self._blocks) or is_clicked) and not is_cancelled
+        """Whether a block or a click has asked for slow motion, and no interrupt has ended it."""
+        state = self._state
+        is_clicked = state.clicked_cell is not None and state.clicked_cell == running_cell()
+        return (bool(state.blocks) or is_clicked) and not is_cell_interrupted()
 
     @property
     def code_speed(self) -> CodeSpeed:
         """How the user's code runs now."""
         playhead = self._playhead
-        if playhead is None or not self._has_had_call or not self.is_on or not self._is_attached:
+        state = self._state
+        if playhead is None or not state.has_had_call or not self.is_on or not self._is_attached:
             return CodeSpeed.OFF
         is_shown = self._is_shown
-        is_expected = time.monotonic() < self._expected_until_s
+        is_expected = time.monotonic() < state.expected_until_s
         if sys.platform == "emscripten" or (is_shown and busy_kernel.is_busy(MAX_BLOCKED_S)):
             return CodeSpeed.NO_CLICKS
         if self._player.is_telling_story or not (is_shown or is_expected):
             return CodeSpeed.UNWATCHED
         is_playing = self._player.playing
-        if is_playing and self._full_speed_cell in (_running_cell(), BETWEEN_CELLS):
+        if is_playing and state.full_speed_cell in (running_cell(), BETWEEN_CELLS):
             return CodeSpeed.FULL
         if playhead.shows_past:
             return CodeSpeed.PAST
@@ -201,7 +214,7 @@ class SlowMotion:
         if playhead is None or self.code_speed not in (CodeSpeed.SLOW, CodeSpeed.PAUSED):
             return False
         with playhead.own_clocks() as has_clocks:
-            return not has_clocks or time.monotonic() - self._latest_wait_s < BETWEEN_CALLS_S
+            return not has_clocks or time.monotonic() - self._state.latest_wait_s < BETWEEN_CALLS_S
 
     @property
     def _simulation(self) -> Simulation | None:
@@ -221,38 +234,43 @@ class SlowMotion:
         observers = playhead.main.observers if playhead else []
         return any(observer.shows_play_button for observer in observers)
 
-    def _has_block_of(self, cell: int) -> bool:
-        return cell in list(self._blocks.values())
+    def _permit_for(self, simulation: object, now_ms: float) -> _Permit | None:
+        """The permit, if it is for this run and is not used up."""
+        permit = self._state.permit
+        if permit is None or permit.simulation is not simulation or now_ms >= permit.until_ms:
+            return None
+        return None if permit.has_arrived and permit.has_arrived() else permit
 
-    # ---- for the player
+    # ---- for the player, which holds the playhead's lock to change the permit
 
     def allow(self, now_ms: float, span_ms: float) -> None:
         """Let the calls advance by one more slice."""
-        credit_ms = min(max(self._allowed_ms - now_ms, 0.0), MAX_CREDIT_MS)
-        self._allowed_ms = now_ms + credit_ms + span_ms
+        simulation = self._simulation
+        permit = self._permit_for(simulation, now_ms)
+        unused_ms = permit.until_ms - now_ms if permit and not permit.has_arrived else 0.0
+        self._change(permit=_Permit(simulation, now_ms + min(unused_ms, MAX_CREDIT_MS) + span_ms))
         self._wakeup.set()
 
     def allow_step(self, now_ms: float, has_arrived: Callable[[], bool]) -> None:
         """While the lab is paused, let the calls take single steps and actions until this holds."""
-        self._step = _Step(has_arrived, now_ms + NOTABLE_WITHIN_MS)
+        self._change(permit=_Permit(self._simulation, now_ms + NOTABLE_WITHIN_MS, has_arrived))
         self._wakeup.set()
 
     def hold(self) -> None:
-        """Take back the time and the step that the calls have not used yet."""
-        self._allowed_ms = -inf
-        self._step = None
+        """Take back the time or the step that the calls have not used yet."""
+        self._change(permit=None)
 
     def update(self) -> None:
         """Note whether a browser shows the lab, and bring the line below the cell up to date."""
         if self._is_shown:
-            self._expected_until_s = time.monotonic() + MAX_HIDDEN_S
-        self._line.update(self._text() if self._line.is_below(_running_cell()) else "")
+            self._change(expected_until_s=time.monotonic() + MAX_HIDDEN_S)
+        self._line.update(self._text() if self._line.is_below(running_cell()) else "")
 
     def _text(self) -> str:
         code_speed = self.code_speed
         simulation = self._simulation
         view = simulation.view if simulation and code_speed is CodeSpeed.SLOW else None
-        return slow_motion_text(code_speed, is_block=bool(self._blocks), view=view)
+        return slow_motion_text(code_speed, is_block=bool(self._state.blocks), view=view)
 
     # ---- for the simulation (raftcore/cluster/pace.py)
 
@@ -263,63 +281,40 @@ class SlowMotion:
         # The lab's own threads must never wait, and neither must a call that blocks the player.
         if is_unattended() or any(map(is_held_here, self._player_locks)):
             return False
-        self._has_had_call = True
+        watch_interrupts()
+        self._change(has_had_call=True)
         code_speed = self.code_speed
-        cell = _running_cell()
+        cell = running_cell()
         is_cell_thread = current_thread() is main_thread()
-        is_cell_slowed = is_cell_thread or cell == self._clicked_cell or self._has_block_of(cell)
-        if is_cell_slowed:
+        if is_cell_thread or cell in (self._state.clicked_cell, *self._state.blocks.values()):
             self._line.show(cell, code_speed, self._text)
         return code_speed.holds_calls
 
-    def wait_for_time(self, now_ms: float, due_ms: float) -> float:
+    def wait_for_time(self, simulation: object, now_ms: float, due_ms: float) -> float:
         """Return the time up to which the call may run. Its next step is at `due_ms`."""
         if due_ms <= now_ms:
             return now_ms
-        self._latest_wait_s = time.monotonic()
+        self._change(latest_wait_s=time.monotonic())
         self._wakeup.clear()
-        if step := self._unfinished_step(now_ms):
-            return min(due_ms, step.limit_ms)
-        allowed_ms = self._allowed_ms
-        if self._player.playing and allowed_ms > now_ms:
-            return allowed_ms
-        self._wait(self._wakeup.wait)
+        permit = self._permit_for(simulation, now_ms)
+        if permit and permit.has_arrived:
+            return min(due_ms, permit.until_ms)
+        if permit and self._player.playing:
+            return permit.until_ms
+        self._wakeup.wait(POLL_S)
         return now_ms
 
-    def wait_for_action(self, now_ms: float) -> bool:
+    def wait_for_action(self, simulation: object, now_ms: float) -> bool:
         """Return whether the call may take an action."""
-        if self.code_speed is CodeSpeed.SLOW or self._unfinished_step(now_ms):
+        permit = self._permit_for(simulation, now_ms)
+        if self.code_speed is CodeSpeed.SLOW or (permit and permit.has_arrived):
             return True
-        self._wait(time.sleep)
-        self._latest_wait_s = time.monotonic()
+        time.sleep(POLL_S)
+        self._change(latest_wait_s=time.monotonic())
         return False
 
     def timeout_advice(self, simulation: object) -> str:
         """A sentence for the error of a client that has just given up, or ""."""
         is_beside_lab = self._player.playing and simulation is self._simulation
-        needs_advice = is_beside_lab and not self._blocks and not self.code_speed.holds_calls
-        return TIMEOUT_ADVICE if needs_advice else ""
-
-    def _wait(self, sleep: Callable[[float], None]) -> None:
-        """Wait for a moment, and end slow motion if the cell is being cancelled.
-
-        In a cell that uses `await`, an interrupt raises nothing, and cancels the cell at its next
-        `await`. A call that kept waiting would never let it get there.
-        """
-        interrupts = []
-        with Uninterrupted(lambda: interrupts.append(_running_cell())):
-            sleep(POLL_S)
-        if interrupts and interrupts[0] != BETWEEN_CELLS:
-            self._cancelled_cell = interrupts[0]
-
-    def _unfinished_step(self, now_ms: float) -> _Step | None:
-        step = self._step
-        if step is None or now_ms >= step.limit_ms or step.has_arrived():
-            return None
-        return step
-
-
-def _running_cell() -> int:
-    """A number that identifies this execution of the running cell, or BETWEEN_CELLS."""
-    count = cell_outputs.execution_count()
-    return count if cell_outputs.is_cell_running() else BETWEEN_CELLS
+        is_slowed = bool(self._state.blocks) or self.code_speed.holds_calls
+        return TIMEOUT_ADVICE if is_beside_lab and not is_slowed else ""

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from anywidget import AnyWidget
-from traitlets import Bool, Int
+from traitlets import Bool, Int, Unicode
 
 from widgets.assets import read_assets
 from widgets.jupyter import busy_kernel, cell_outputs
@@ -36,7 +36,7 @@ class Heartbeat(NumberedUpdates, AnyWidget):
     Attributes:
         second: Changes once a second while a view is open.
         roll_call: Each page answers when this changes.
-        is_cell_running: Whether the kernel is running a cell.
+        running_cell: The CSS class of the cell that the kernel is running, or "".
         has_subshell: Whether the page's messages are known to arrive even while a cell runs.
     """
 
@@ -44,11 +44,11 @@ class Heartbeat(NumberedUpdates, AnyWidget):
     _css = read_assets("js/runtime.css", "js/layout.css", "js/front_ends.css")
     second = Int(0).tag(sync=True)
     roll_call = Int(0).tag(sync=True)
-    is_cell_running = Bool(default_value=False).tag(sync=True)
+    running_cell = Unicode("").tag(sync=True)
     has_subshell = Bool(default_value=False).tag(sync=True)
 
     def __init__(self) -> None:
-        super().__init__(is_cell_running=cell_outputs.is_cell_running())
+        super().__init__(running_cell=_running_cell_class())
         self.on_msg(self._on_answer)
         handle_beside_cells(self)
         cell_outputs.call_before_cells(_announce_start_of_cell)
@@ -64,7 +64,7 @@ class Heartbeat(NumberedUpdates, AnyWidget):
             return
         self.second = second
         # JupyterLite does not announce the end of a cell that uses `await`.
-        self.is_cell_running = cell_outputs.is_cell_running()
+        self.running_cell = _running_cell_class()
         if can_hear_pages():
             self.roll_call = second // ROLL_CALL_INTERVAL_S
 
@@ -85,14 +85,18 @@ def heartbeat() -> Heartbeat:
     return _models[Heartbeat]
 
 
+def _running_cell_class() -> str:
+    return cell_outputs.execution_css_class() if cell_outputs.is_cell_running() else ""
+
+
 def _announce_start_of_cell(_info: object) -> None:
     if _is_open(Heartbeat):
-        heartbeat().is_cell_running = True
+        heartbeat().running_cell = cell_outputs.execution_css_class()
 
 
 def _announce_end_of_cell(_result: object) -> None:
     if _is_open(Heartbeat):
-        heartbeat().is_cell_running = cell_outputs.is_cell_running()  # It may have been nested.
+        heartbeat().running_cell = _running_cell_class()  # It may have been nested.
 
 
 def view_code(widget_class: type[AnyWidget], script: Callable[[], str]) -> AnyWidget:

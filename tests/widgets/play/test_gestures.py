@@ -160,7 +160,10 @@ def test_a_call_or_click_counts_once_and_undo_leaves_the_scenario_as_it_was(name
             if wait_ms:
                 cluster.run_for(wait_ms)
                 assert verify(cluster, ENDLESS).actions == 1
+            announced_text = player.lab_state(player.playhead.moments).undo_text
             player.undo_now()
+            assert announced_text
+            assert f": {announced_text}." in player.confirmation
             assert cluster.scenario.to_json() == scenario_json
         cluster.run_for(250)
         assert cluster.scenario.to_json() == scenario_json
@@ -169,7 +172,7 @@ def test_a_call_or_click_counts_once_and_undo_leaves_the_scenario_as_it_was(name
 class StoppingPace(RandomPace):
     """Ends the first call that asks for permission to act."""
 
-    def wait_for_action(self, now_ms: float) -> bool:
+    def wait_for_action(self, simulation: object, now_ms: float) -> bool:
         raise InterruptedError
 
 

@@ -38,7 +38,7 @@ CLICKS = [
     for kind in get_args(PlayerCommand)
     for arguments in ARGUMENTS.get(kind.__name__, [{}])
 ]
-REFUSAL = Mentions("cell … wait … stop")
+REFUSAL = Mentions("can't … cell is running")
 
 
 @pytest.fixture(autouse=True)
@@ -230,6 +230,15 @@ def test_an_action_in_the_past_stays_on_offer_until_the_cell_has_ended(
 
 
 def test_a_heartbeat_reports_the_end_of_a_cell_that_jupyterlite_has_not_announced():
-    heartbeat().is_cell_running = True
+    heartbeat().running_cell = "rl-execution-1"
     heartbeat().beat()
-    assert not heartbeat().is_cell_running
+    assert not heartbeat().running_cell
+
+
+def test_a_refused_undo_does_not_advise_a_click_that_would_undo_the_cells_write(monkeypatch):
+    with Lab(Cluster(size=3), playing=False) as lab:
+        start_cell(monkeypatch)
+        handle_command(lab._player, {"type": "Crash", "server": "S1"})
+        assert not switches_run(lab, {"type": "Undo"})
+        assert lab.notice == Mentions("latest action … the cell's … Restart")
+        assert "again" not in lab.notice

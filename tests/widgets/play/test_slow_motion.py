@@ -18,7 +18,7 @@ from helpers.waiting import LIMIT_S, wait_until
 from raftcore import Cluster, ControlError, RaftLabError, UnknownOutcomeError
 from raftcore.cluster.cluster import simulation_of
 from widgets import Lab, StatusLine, Step, Story
-from widgets.jupyter import busy_kernel, cell_outputs
+from widgets.jupyter import cell_outputs
 from widgets.play import slow_motion
 from widgets.play.code_speed import CodeSpeed
 from widgets.play.player import LIFECYCLE_LOCK
@@ -38,22 +38,6 @@ def led_cluster(seed: int = 5, **settings: object) -> Cluster:
 def lab() -> Iterator[Lab]:
     with watched_lab(led_cluster()) as lab:
         yield lab
-
-
-class Cells:
-    """Stands for a kernel that runs cells, and reads clicks in a subshell."""
-
-    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.count = 1
-        self.is_running = True
-        monkeypatch.setattr(cell_outputs, "is_cell_running", lambda: self.is_running)
-        monkeypatch.setattr(cell_outputs, "execution_count", lambda: self.count)
-        monkeypatch.setattr(busy_kernel, "is_busy", lambda *_: False)
-
-
-@pytest.fixture
-def cells(monkeypatch: pytest.MonkeyPatch) -> Cells:
-    return Cells(monkeypatch)
 
 
 def code_speed(lab: Lab) -> CodeSpeed:

@@ -32,6 +32,7 @@ class PlaybackState(TypedDict):
         is_always_busy: Whether the workload's clients are always busy, and so have no rate.
         seed: The run's seed in decimal digits, or "" if it is not shown.
         recipe: The name of the recipe that the run began with, or "".
+        undo_text: What Undo would take back, or "".
     """
 
     frame: int
@@ -48,6 +49,7 @@ class PlaybackState(TypedDict):
     nemesis_every_ms: float
     seed: str
     recipe: str
+    undo_text: str
     clipboard: ClipboardState
 
 

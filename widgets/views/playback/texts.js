@@ -14,7 +14,8 @@ export const PLAYBACK = {
   maximiseAbout: "Fill the window. Escape returns.",
   realTime: "Live servers run in real time. Go to an earlier moment to choose a speed",
   speedTitle: "How much simulated time passes in one second",
-  undo: "Take back the latest action up to the moment shown (z)",
+  undo: (/** @type {string} */ action) =>
+    action ? `Take back: ${action} (z)` : "Nothing can be taken back at the moment shown",
   fork: "Start a second run from this moment; this one does not change",
   load: "Clients write and read by themselves: commands per simulated second",
   faults: "Faults come and go by themselves, one at a time, in simulated time",

@@ -11,39 +11,36 @@ from types import FrameType
 
 from widgets.jupyter import cell_outputs
 
+_interrupted_cell: int | None = None
+
 
 class _Watcher:
     """A handler of SIGINT that notes the running cell, and then calls the handler before it."""
-
-    interrupted_cell: int | None = None
 
     def __init__(self, handler: Callable[[int, FrameType | None], object]) -> None:
         self._handler = handler
 
     def __call__(self, number: int, frame: FrameType | None) -> None:
-        self.interrupted_cell = cell_outputs.running_cell()
+        global _interrupted_cell  # noqa: PLW0603
+        _interrupted_cell = cell_outputs.running_cell()
         self._handler(number, frame)
 
 
-_watcher: _Watcher | None = None
-
-
 def watch_interrupts() -> None:
-    """Note the interrupts of the running cell from now on, if this is its thread.
+    """Note the interrupts of the running cell, and of all later ones."""
+    cell_outputs.call_before_cells(_wrap_handler)
+    if cell_outputs.is_cell_running():
+        _wrap_handler()
 
-    Nothing needs to be undone, since the kernel puts back its own handler after each cell.
-    """
-    global _watcher  # noqa: PLW0603
-    if current_thread() is not main_thread() or not cell_outputs.is_cell_running():
-        return
+
+def _wrap_handler(_info: object = None) -> None:
+    """The kernel sets a new handler for each cell, and puts back the old one afterwards."""
     handler = signal.getsignal(signal.SIGINT)
-    if callable(handler) and handler is not _watcher and not is_cell_interrupted():
-        _watcher = _Watcher(handler)
-        signal.signal(signal.SIGINT, _watcher)
+    is_cell_thread = current_thread() is main_thread()
+    if is_cell_thread and callable(handler) and not isinstance(handler, _Watcher):
+        signal.signal(signal.SIGINT, _Watcher(handler))
 
 
 def is_cell_interrupted() -> bool:
-    """Whether a cell is running that was interrupted after `watch_interrupts`."""
-    if _watcher is None or not cell_outputs.is_cell_running():
-        return False
-    return _watcher.interrupted_cell == cell_outputs.running_cell()
+    """Whether a cell is running that has been interrupted."""
+    return cell_outputs.is_cell_running() and _interrupted_cell == cell_outputs.running_cell()

@@ -18,8 +18,8 @@ NO_SWITCH_DURING_CELL = (
     "wait for the cell to finish or stop it (■ in the toolbar), then click again"
 )
 NO_UNDO_DURING_CELL = (
-    "the lab can't undo while a cell is running, and Undo takes back only the latest action, "
-    "which may be the cell's; to end a fault, use Restart or Heal"
+    "the lab can't undo while a cell is running; afterwards, Undo takes back the latest action, "
+    "which may be the cell's. To repair a fault now, use Heal, or Restart in the Crash menu"
 )
 
 

@@ -113,6 +113,7 @@ class SlowMotion:
         self._wakeup = Wakeup()
         """Only the clock's owner waits for this."""
         self._line = SlowMotionLine()
+        watch_interrupts()
 
     def _change(self, **fields: object) -> None:
         with self._lock:
@@ -131,7 +132,6 @@ class SlowMotion:
     def block(self) -> Iterator[None]:
         """Slow motion for a `with` block."""
         token = object()
-        watch_interrupts()
         try:
             with self._lock:
                 self._begin(blocks={**self._state.blocks, token: running_cell()})
@@ -185,7 +185,9 @@ class SlowMotion:
         """Whether a block or a click has asked for slow motion, and no interrupt has ended it."""
         state = self._state
         is_clicked = state.clicked_cell is not None and state.clicked_cell == running_cell()
-        return (bool(state.blocks) or is_clicked) and not is_cell_interrupted()
+        # Interrupting an unrelated cell must not release the thread of an earlier one.
+        is_interrupted = is_cell_interrupted() and self._line.is_below(running_cell())
+        return (bool(state.blocks) or is_clicked) and not is_interrupted
 
     @property
     def code_speed(self) -> CodeSpeed:
@@ -281,7 +283,6 @@ class SlowMotion:
         # The lab's own threads must never wait, and neither must a call that blocks the player.
         if is_unattended() or any(map(is_held_here, self._player_locks)):
             return False
-        watch_interrupts()
         self._change(has_had_call=True)
         code_speed = self.code_speed
         cell = running_cell()
@@ -316,5 +317,4 @@ class SlowMotion:
     def timeout_advice(self, simulation: object) -> str:
         """A sentence for the error of a client that has just given up, or ""."""
         is_beside_lab = self._player.playing and simulation is self._simulation
-        is_slowed = bool(self._state.blocks) or self.code_speed.holds_calls
-        return TIMEOUT_ADVICE if is_beside_lab and not is_slowed else ""
+        return TIMEOUT_ADVICE if is_beside_lab and not self.is_on else ""

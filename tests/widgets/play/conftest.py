@@ -14,7 +14,7 @@ class Cells:
         monkeypatch.setattr(cell_outputs, "is_cell_running", lambda: self.is_running)
         monkeypatch.setattr(cell_outputs, "execution_count", lambda: self.count)
         monkeypatch.setattr(busy_kernel, "is_busy", lambda *_: False)
-        monkeypatch.setattr(cell_interrupts, "_watcher", None)
+        monkeypatch.setattr(cell_interrupts, "_interrupted_cell", None)
 
 
 @pytest.fixture

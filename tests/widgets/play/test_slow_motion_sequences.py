@@ -6,7 +6,7 @@ The test hands out the lab's time itself, so it knows how far the cluster may ha
 import signal
 import time
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from random import Random
 from threading import Event, get_ident
 
@@ -19,6 +19,7 @@ from helpers.waiting import LIMIT_S, wait_until
 from raftcore import Cluster, RaftLabError
 from raftcore.cluster.cluster import simulation_of
 from widgets import Lab
+from widgets.jupyter.cell_interrupts import watch_interrupts
 from widgets.play import slow_motion
 from widgets.play.code_speed import CodeSpeed
 from widgets.play.player_commands import handle_command
@@ -127,12 +128,13 @@ def test_a_thread_stays_behind_the_lab_and_ends_with_the_block(lab: Lab, seed: i
 
 
 @needs_posix("a signal to one thread")
-@pytest.mark.parametrize("seed", seeds(2, weekly=20))
+@pytest.mark.parametrize("seed", seeds(1, weekly=10))
 @pytest.mark.usefixtures("cells")
+@pytest.mark.parametrize("cause", ["block", "click"])
 @pytest.mark.parametrize("caller", ["cell", "thread that the cell waits for"])
 @pytest.mark.parametrize("has_await", [False, True], ids=["plain", "with await"])
 def test_a_cell_stays_behind_the_lab_and_ends_at_one_interrupt(
-    lab: Lab, seed: int, caller: str, has_await: bool
+    lab: Lab, seed: int, cause: str, caller: str, has_await: bool
 ):
     was_interrupted = Event()
     has_ended = Event()
@@ -165,7 +167,12 @@ def test_a_cell_stays_behind_the_lab_and_ends_at_one_interrupt(
             calls.result()  # as at the end of `with ThreadPoolExecutor()`
 
     signal.signal(signal.SIGINT, handle_interrupt)
-    with suppress(KeyboardInterrupt), lab.slow_motion():
+    watch_interrupts()  # as before each cell
+    with suppress(KeyboardInterrupt), ExitStack() as stack:
+        if cause == "block":
+            stack.enter_context(lab.slow_motion())
+        else:
+            send(lab, "PauseRun")
         user = in_thread(click_and_interrupt)
         run_cell()
     has_ended.set()

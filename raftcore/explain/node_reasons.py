@@ -4,15 +4,21 @@ A "departure" is a step in which a server did not follow one of Raft's rules for
 ProgressRule).
 """
 
-from collections.abc import Container, Iterator
+from collections.abc import Container
 
+from raftcore.explain.answer import join_sentences
 from raftcore.explain.refusal import why_refused
+from raftcore.explain.refused_requests import (
+    Refusal,
+    Request,
+    find_refusal,
+    refused_request,
+    request_term,
+)
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.events import AppendRefused, MessageDelivered, VoteDenied
-from raftcore.vocabulary.extension_messages import PreVote
-from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
+from raftcore.vocabulary.events import AppendRefused, Event, VoteDenied
+from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.step_rules import ProgressRule
 
@@ -40,8 +46,13 @@ RECENT_MS = 1_500.0
 If a server keeps breaking a rule, a new departure is recorded within this time.
 """
 
-MAX_EVENTS = 1_000
-"""How many events before a refusal are searched for the request that was refused."""
+_SECTIONS = {
+    Reason.STALE_TERM: "§5.1",
+    Reason.ALREADY_VOTED: "§5.2",
+    Reason.LOG_BEHIND: "§5.4.1",
+    Reason.LOG_GAP: "§5.3",
+    Reason.LOG_CONFLICT: "§5.3",
+}
 
 # For each reason of a refusal, the names of the rules that can give it.
 _DECIDING_RULES = {
@@ -76,16 +87,41 @@ def recent_departure(view: ClusterView, rules: Container[ProgressRule]) -> str:
 
 
 def why_refused_at(trace: Trace, position: int) -> str:
-    """Like `why_refused`, with the compared terms and indexes, which only the trace has."""
-    event = trace[position]
+    """Like `why_refused`, with the step of Figure 2 and the values that decide it."""
+    refusal = find_refusal(trace, position)
+    if refusal is None:
+        return why_refused(trace[position])
+    event = trace[refusal.position]
     if not isinstance(event, VoteDenied | AppendRefused):
-        return why_refused(event)
-    if known_reason(trace.view_after(position), event.reason) is Reason.UNKNOWN:
-        return why_node_refused(trace, position)
-    comparison, _, section = _comparison(trace, position, event).partition(" §")
-    if not section or event.reason is Reason.LEADER_HEARD:  # no known comparison decided it
-        return why_refused(event)
-    return f"{event.server} refused because {comparison} {why_refused(event)}"
+        return _figure_2_text(refusal, Reason.UNKNOWN, event)
+    view = trace.view_after(refusal.position)
+    reason = known_reason(view, event.reason)
+    if reason is Reason.LEADER_HEARD:
+        return f"{event.server} refused by a rule that extends Figure 2. {why_refused(event)}"
+    departure = _departure_text(view.servers[event.server], event)
+    return join_sentences(departure, _figure_2_text(refusal, reason, event))
+
+
+def _figure_2_text(refusal: Refusal, given_reason: Reason, event: Event) -> str:
+    """What Figure 2 says about the request, whatever reason the server gave."""
+    server = refusal.states[0]
+    is_append = isinstance(refusal.request, AppendEntries)
+    rpc = "AppendEntries" if is_append else "RequestVote"
+    verdicts = {_verdict(state, refusal.request) for state in refusal.states}
+    if len(verdicts) > 1 or not server.reports_log:
+        return (
+            f"{server.id} does not report why it refused, and its state at that moment is "
+            f"unknown. Steps 1 and 2 of {rpc} in Figure 2 say when it must refuse."
+        )
+    [(reason, values)] = verdicts
+    if reason is None:
+        return (
+            f"{server.id} refused, although neither step 1 nor step 2 of {rpc} in Figure 2 "
+            f"requires that: {values}. {'§5.3' if is_append else '§5.2, §5.4.1'}"
+        )
+    step = 1 if reason is Reason.STALE_TERM else 2
+    ending = why_refused(event) if reason is given_reason else _SECTIONS[reason]
+    return f"{server.id} refused, as step {step} of {rpc} in Figure 2 requires: {values}. {ending}"
 
 
 def why_node_refused(trace: Trace, position: int) -> str:
@@ -93,90 +129,76 @@ def why_node_refused(trace: Trace, position: int) -> str:
     event = trace[position]
     assert isinstance(event, VoteDenied | AppendRefused)
     server = trace.view_after(position).servers[event.server]
+    if departure := _departure_text(server, event):
+        return departure
     if isinstance(event, VoteDenied):
-        peer = event.candidate
-        rule = ProgressRule.GRANT_VOTE
-        request_text = f"to {'pre-vote' if event.pre_vote else 'vote'} for {peer}"
+        verb = "pre-vote" if event.pre_vote else "vote"
+        opening = f"{server.id} refuses to {verb} for {event.candidate}"
     else:
-        peer = event.leader
-        rule = ProgressRule.ACCEPT_ENTRIES
-        request_text = f"{peer}'s AppendEntries"
-    for departure in server.departures:
-        if (departure.rule, departure.peer, departure.at_ms) == (rule, peer, event.at_ms):
-            return f"{departure.sentence}."
-    reason = _comparison(trace, position, event)
-    return f"{server.id} refuses {request_text}: {reason or 'it does not report why.'}"
+        opening = f"{server.id} refuses {event.leader}'s AppendEntries"
+    if delivery := refused_request(trace, position, event):
+        reason, values = _verdict(server, delivery.request)
+        if reason:
+            return f"{opening}: {values}. {_SECTIONS[reason]}"
+        if isinstance(event, AppendRefused):
+            index = event.prev_log_index
+            return (
+                f"{opening}: it does not report why, and its log matches at prevLogIndex {index}."
+            )
+    return f"{opening}: it does not report why."
 
 
-def _comparison(trace: Trace, position: int, event: VoteDenied | AppendRefused) -> str:
-    """How the server's state compares with the request that it refused; "" if that is unknown."""
-    server = trace.view_after(position).servers[event.server]
-    if server.current_term > event.term:
-        return f"it reports term {server.current_term}, and the request has term {event.term}. §5.1"
+def _departure_text(server: ServerView, event: VoteDenied | AppendRefused) -> str:
+    """How the node broke a rule with this refusal; "" if no departure was recorded."""
     if isinstance(event, VoteDenied):
-        messages = _recent_messages(trace, position, event.candidate, server.id)
-        return _why_vote_refused(server, event, _refused_vote_request(messages, event))
-    messages = _recent_messages(trace, position, event.leader, server.id)
-    return _why_entries_refused(server, _refused_append(messages, event))
-
-
-def _recent_messages(
-    trace: Trace, position: int, source: ServerId, target: ServerId
-) -> Iterator[Message]:
-    """The messages delivered on a link shortly before this position, latest first."""
-    for event in reversed(trace[max(position - MAX_EVENTS, 0) : position]):
-        if type(event) is MessageDelivered and (event.source, event.target) == (source, target):
-            yield event.message
-
-
-def _refused_vote_request(
-    delivered_messages: Iterator[Message], event: VoteDenied
-) -> RequestVote | PreVote | None:
-    for request in delivered_messages:
-        if isinstance(request, RequestVote) and request.term == event.term:
-            return request
-        if isinstance(request, PreVote) and request.next_term == event.term:
-            return request
-    return None
-
-
-def _refused_append(
-    delivered_messages: Iterator[Message], event: AppendRefused
-) -> AppendEntries | None:
-    for request in delivered_messages:
-        if type(request) is not AppendEntries:
-            continue
-        if request.term == event.term and request.prev_log_index == event.prev_log_index:
-            return request
-    return None
-
-
-def _why_vote_refused(
-    voter: ServerView, event: VoteDenied, request: RequestVote | PreVote | None
-) -> str:
-    """What in the voter's state forbids this vote; "" if nothing does."""
-    if voter.current_term == event.term and voter.voted_for not in (None, event.candidate):
-        return f"it reports votedFor {voter.voted_for} in term {event.term}. §5.2"
-    last_term, last_index = voter.log.end
-    if request and voter.log.end > (request.last_log_term, request.last_log_index):
-        return (
-            f"its log ends at index {last_index} with term {last_term}, and {event.candidate}'s at "
-            f"index {request.last_log_index} with term {request.last_log_term}. §5.4.1"
-        )
+        key = ProgressRule.GRANT_VOTE, event.candidate, event.at_ms
+    else:
+        key = ProgressRule.ACCEPT_ENTRIES, event.leader, event.at_ms
+    for departure in server.departures:
+        if (departure.rule, departure.peer, departure.at_ms) == key:
+            return f"{departure.sentence}."
     return ""
 
 
-def _why_entries_refused(follower: ServerView, request: AppendEntries | None) -> str:
-    """How the follower's log compares with the request at prevLogIndex; "" if that is unknown."""
-    log = follower.log
-    if request is None or request.prev_log_index < log.base_index:
-        return ""
-    index = request.prev_log_index
-    if index > log.last_index:
-        return f"prevLogIndex is {index}, and its log ends at index {log.last_index}. §5.3"
-    if log.term_at(index) == request.prev_log_term:
-        return f"it does not report why, and its log matches at prevLogIndex {index}."
-    return (
-        f"prevLogTerm is {request.prev_log_term}, and its log has term {log.term_at(index)} at "
-        f"prevLogIndex {index}. §5.3"
+def _verdict(server: ServerView, request: Request) -> tuple[Reason | None, str]:
+    """Why Figure 2 refuses the request, or None if it does not; and the values that decide that."""
+    term = request_term(request)
+    if server.current_term > term:
+        values = f"it reports term {server.current_term}, and the request has term {term}"
+        return Reason.STALE_TERM, values
+    if isinstance(request, AppendEntries):
+        return _append_verdict(server, request)
+    candidate = request.candidate_id
+    if server.current_term == term and server.voted_for not in (None, candidate):
+        return Reason.ALREADY_VOTED, f"it reports votedFor {server.voted_for} in term {term}"
+    last_term, last_index = server.log.end
+    logs = (
+        f"its log ends at index {last_index} with term {last_term}, and {candidate}'s at "
+        f"index {request.last_log_index} with term {request.last_log_term}"
     )
+    if server.log.end > (request.last_log_term, request.last_log_index):
+        return Reason.LOG_BEHIND, logs
+    return None, (
+        f"term {term} is not behind its own, it has voted for no other server in that term, and "
+        f"{candidate}'s log is at least as up to date ({logs})"
+    )
+
+
+def _append_verdict(follower: ServerView, request: AppendEntries) -> tuple[Reason | None, str]:
+    log = follower.log
+    index = request.prev_log_index
+    term_text = f"term {request.term} is not behind its own"
+    if index > log.last_index:
+        return (
+            Reason.LOG_GAP,
+            f"prevLogIndex is {index}, and its log ends at index {log.last_index}",
+        )
+    if index < log.base_index:
+        return None, f"{term_text}, and its snapshot covers prevLogIndex {index}"
+    values = (
+        f"prevLogTerm is {request.prev_log_term}, and its log has term {log.term_at(index)} at "
+        f"prevLogIndex {index}"
+    )
+    if log.term_at(index) != request.prev_log_term:
+        return Reason.LOG_CONFLICT, values
+    return None, f"{term_text}, {values}"

@@ -136,7 +136,8 @@ def test_a_vote_that_was_not_reset_is_given_as_the_reason():
     run.time_out("S3")
     run.run_for(100)
     why, narration, view = told_about(run, VoteDenied)
-    assert why == narration == Mentions("S1 … votedFor S2 … term 1")
+    assert narration == Mentions("S1 … votedFor S2 … term 1")
+    assert why == Mentions("S1 … votedFor S2 … term 1 … although … Figure 2")
     assert why_no_leader(view) == Mentions("votedFor S2 … term 1")
     assert "not report why" not in why_no_leader(view)
 
@@ -148,5 +149,6 @@ def test_a_follower_that_refuses_an_entry_is_not_said_to_lack_the_message():
     run.submit("set x 1", through="S1")
     run.run_for(300)
     why, narration, _ = told_about(run, AppendRefused)
-    assert why == narration == Mentions("S2 … prevLogTerm … 1 … term 0 … prevLogIndex 0")
+    assert narration == Mentions("S2 … prevLogTerm … 1 … term 0 … prevLogIndex 0")
+    assert why == Mentions("S2 … step 2 … prevLogTerm … 1 … term 0 … prevLogIndex 0")
     assert why_not_committed(run.view, 1) == Mentions("S2 … refused … prevLogIndex 0")

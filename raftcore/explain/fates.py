@@ -313,6 +313,6 @@ def _skipped_text(view: ClusterView, holder: ServerView, index: Index) -> str:
         client = holder.log[index].client_id
         return (
             f"Entry {index} was skipped: "
-            f"{client}'s command had taken effect as entry {committed_index}."
+            f"{client}'s command was carried out as entry {committed_index}."
         )
     return f"Entry {index} was skipped: its session had already seen this command or a later one."

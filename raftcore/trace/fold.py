@@ -48,15 +48,21 @@ from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply, TimeoutNow
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVoteReply,
+    TimeoutNow,
+)
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
+    RequestVoteReply,
 )
-from raftcore.vocabulary.reasons import STALE_TERM
+from raftcore.vocabulary.reasons import STALE_TERM, Reason
 
 ClusterFold = Callable[[ClusterView, Any], ClusterView]
 
@@ -184,6 +190,41 @@ def _with_repairs(view: ClusterView) -> ClusterView:
     if not view.commit_record.lost:
         return view
     return _with_commit_record(view, record_after_repair(view))
+
+
+_apply = _of_server(SERVER_FOLDS[ev.Applied])
+
+
+def _applied(view: ClusterView, event: ev.Applied) -> ClusterView:
+    """Only the first server to apply an index decides its effect, as in the checks."""
+    view = _apply(view, event)
+    if event.index <= view.highest_applied:
+        return view
+    if event.changed_key is not None:
+        view = _with_effect(view, event)
+    return replace(view, highest_applied=event.index)
+
+
+_call = _of_server(SERVER_FOLDS[ev.Called])
+
+
+def _called(view: ClusterView, event: ev.Called) -> ClusterView:
+    view = _call(view, event)
+    is_first_write = event.changes and event.index > view.highest_applied
+    return _with_effect(view, event) if is_first_write else view
+
+
+def _with_effect(view: ClusterView, event: ev.Applied | ev.Called) -> ClusterView:
+    """Note that the entry's command has written to the store, if its client still waits."""
+    log = view.servers[event.server].log
+    if not log.base_index < event.index <= log.last_index:  # a faulty node has deleted it
+        return view
+    entry = log[event.index]
+    operation = view.pending.get(entry.client_id)
+    if operation is None or operation.sequence_num != entry.sequence_num:
+        return view
+    operation = replace(operation, took_effect=True)
+    return replace(view, pending=view.pending.set(entry.client_id, operation))
 
 
 def _created(view: ClusterView, event: ev.Created) -> ClusterView:
@@ -364,6 +405,8 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
     message = event.message
     if (type(message) is AppendEntries and message.entries) or type(message) is InstallSnapshot:
         return _with_offer(view, event.target, message)
+    if type(message) is RequestVoteReply or type(message) is PreVoteReply:
+        return _with_vote_reply(view, event, message)
     if type(message) is not AppendEntriesReply and type(message) is not InstallSnapshotReply:
         return view
     leader = view.servers.get(event.target)
@@ -374,6 +417,29 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
     latest_round = max(message.round, leader.answered.get(message.follower_id, 0))
     leader = replace(leader, answered=leader.answered.set(message.follower_id, latest_round))
     return replace(view, servers={**view.servers, event.target: leader})
+
+
+def _with_vote_reply(
+    view: ClusterView, event: ev.MessageDelivered, reply: RequestVoteReply | PreVoteReply
+) -> ClusterView:
+    """Record the reply at the candidate, if it is still asking for that vote or pre-vote."""
+    candidate = view.servers.get(event.target)
+    if candidate is None:
+        return view
+    if isinstance(reply, PreVoteReply):
+        is_current = bool(candidate.pre_votes) and reply.next_term == candidate.current_term + 1
+    elif candidate.role is not CANDIDATE or candidate.pre_votes:
+        is_current = False
+    elif reply.reason is Reason.LEADER_HEARD:  # Such a voter stays in its own term.
+        is_current = candidate.denied.get(event.source) is reply.reason
+    elif reply.reason is STALE_TERM:
+        is_current = reply.term > candidate.current_term
+    else:
+        is_current = reply.term >= candidate.current_term
+    if not is_current:
+        return view
+    candidate = replace(candidate, replies=candidate.replies.set(event.source, reply.vote_granted))
+    return replace(view, servers={**view.servers, event.target: candidate})
 
 
 def _with_offer(
@@ -549,6 +615,8 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     **{kind: _of_server(fold) for kind, fold in SERVER_FOLDS.items()},
     ev.SnapshotTaken: _snapshot_taken,
     ev.Committed: _committed,
+    ev.Applied: _applied,
+    ev.Called: _called,
     ev.EntriesAppended: _entries_appended,
     ev.SnapshotInstalled: _snapshot_installed,
     ev.LogTruncated: _entries_removed,

@@ -40,6 +40,7 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
         pre_votes=(),
         granted=(),
         denied=Map(),
+        replies=Map(),
     )
     if server.role is not Role.LEADER:
         return in_new_role
@@ -57,7 +58,7 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
 
 
 def _leader_recognized(server: ServerView, event: ev.LeaderRecognized) -> ServerView:
-    return replace(server, leader=event.leader, pre_votes=(), denied=Map())
+    return replace(server, leader=event.leader, pre_votes=(), denied=Map(), replies=Map())
 
 
 def _vote_granted(server: ServerView, event: ev.VoteGranted) -> ServerView:
@@ -77,7 +78,7 @@ def _vote_counted(server: ServerView, event: ev.VoteCounted) -> ServerView:
 def _pre_vote_changed(
     server: ServerView, event: ev.PreVoteStarted | ev.PreVoteWithdrawn
 ) -> ServerView:
-    return replace(server, leader=None, pre_votes=(), denied=Map())
+    return replace(server, leader=None, pre_votes=(), denied=Map(), replies=Map())
 
 
 def _entries_appended(server: ServerView, event: ev.EntriesAppended) -> ServerView:

@@ -264,7 +264,7 @@ def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed
         "No … knows … entry 1 of S3 … committed"
     )
     assert why_not_committed(cluster_view(old, server("S2", 2), later[1]), 1, "S3") == Mentions(
-        "Entry 1 of S3 … leader … term 2 … later"
+        "Entry 1 of S3 … new leader"
     )
 
 

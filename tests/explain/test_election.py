@@ -177,6 +177,8 @@ def test_a_candidate_whose_log_is_behind() -> None:
     cluster.set_link("S2", "S3", delay_ms=(100, 100))
     cluster.time_out("S3")
     cluster.run_for(30)
+    assert why_no_leader(cluster.view) == Mentions("S3 … 2 of 3 … S2 has a more up-to-date log")
+    run_until_view(cluster, lambda view: "S2" in view.servers["S3"].replies)
     assert why_no_leader(cluster.view) == Mentions(
         "S1 … crashed … S3 … term 2 … 1 vote … 2 of 3 … S2 refused … up-to-date … §5.4.1"
     )

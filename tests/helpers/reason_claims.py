@@ -207,7 +207,7 @@ class Truth:
 Check = Callable[..., object]
 
 STATEMENTS: dict[str, Check] = {
-    "Entry <N> was skipped: <C>'s command had taken effect as entry <N>": Truth.was_skipped,
+    "Entry <N> was skipped: <C>'s command was carried out as entry <N>": Truth.was_skipped,
     # ---- leaders
     "<S> (?:leads|has won) term <N>": lambda t, s, term: t.has_role(s, LEADER, term),
     "majority (?:still )?follows it": lambda t: t.is_quorum(t.followers()),
@@ -479,10 +479,12 @@ PREDICATES: dict[str, Check] = {
         s in t.reached() - (t.me.pre_votes or t.me.votes)
     ),
     "<is> waiting for a sync": Truth.is_syncing,
-    "<has> not synced it": lambda t, s: t.holds(s) and t.is_syncing(s),
-    "<has> not stored it": lambda t, s: not t.holds(s),
-    "<has> not received it yet": lambda t, s: not t.holds(s) and s in t.reached(),
-    "<has> stored it": lambda t, s: t.holds(s) and t.state[s].synced_index >= t.index,
+    "<has> not synced (?:it|entry \\d+)": lambda t, s: t.holds(s) and t.is_syncing(s),
+    "<has> not stored (?:it|entry \\d+)": lambda t, s: not t.holds(s),
+    "<has> not received (?:it|entry \\d+) yet": lambda t, s: not t.holds(s) and s in t.reached(),
+    "<has> stored (?:it|entry \\d+(?!\\d|\\.))": lambda t, s: (
+        t.holds(s) and t.state[s].synced_index >= t.index
+    ),
 }
 """What follows a list of servers. Each check is called for each of these servers."""
 

@@ -158,6 +158,7 @@ def test_a_custom_rule_may_refuse_for_an_unusual_reason() -> None:
         rules=Rules(answer_request_vote=never),
     )
     time_out_s1(cluster)
+    cluster.set_timers({"S2": 200, "S3": 200})
     run_until_view(cluster, lambda view: len(view.servers["S1"].replies) == 2)
     denied = next(event for event in cluster.trace if isinstance(event, VoteDenied))
     assert why_refused(denied) == f"{denied.server} refused: log gap."
@@ -208,10 +209,7 @@ def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
         if isinstance(event, MessageDelivered) and isinstance(event.message, ClientReply)
     )
     arrived, asked = trace.view_after(heard + 1), trace.view_after(heard + 2)
-    assert (
-        why_pending(arrived, waiting(arrived))
-        == "S1's answer has just arrived. The command has taken effect. §8"
-    )
+    assert why_pending(arrived, waiting(arrived)) == "S1's answer has just arrived. §8"
     assert why_pending(asked, waiting(asked)) == Mentions("request … S1 … flight")
 
 

@@ -167,6 +167,22 @@ def check_rare_waits(findings: Findings) -> None:
         cluster.submit("GET x", through=new_leader)
         cluster.run_for(1)
         findings.watch(cluster, 5)
+    # A refusal with a later term ends a candidacy, unless the candidate is waiting for its disk.
+    with findings.run(3, 0, Config()) as (cluster, leader):
+        candidate, voter = cluster.followers
+        cluster.crash(leader)
+        cluster.isolate(voter)
+        cluster.time_out(voter)
+        cluster.time_out(voter)
+        cluster.run_for(30)
+        cluster.crash(voter)
+        cluster.restart(voter)
+        cluster.heal()
+        cluster.time_out(candidate)
+        cluster.run_for(5)
+        cluster.set_disk(candidate, sync_ms=200)
+        cluster.take_snapshot(candidate)
+        findings.watch(cluster, 60)
     with findings.run(5, 0, Config()) as (cluster, leader):
         cluster.partition(["S1", "S2"], ["S3", "S4"], ["S5"])
         findings.watch(cluster, 100)

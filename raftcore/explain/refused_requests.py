@@ -29,7 +29,7 @@ Reply: TypeAlias = AppendEntriesReply | RequestVoteReply | PreVoteReply
 MAX_EVENTS = 1_000
 """How many events before a refusal's event are searched for the request that was refused."""
 
-_REPLY_TYPES = {
+_REPLY_TYPES: dict[type, type] = {
     AppendEntries: AppendEntriesReply,
     RequestVote: RequestVoteReply,
     PreVote: PreVoteReply,
@@ -65,7 +65,7 @@ def find_refusal(trace: Trace, position: int) -> Refusal | None:
     event = trace[position]
     if isinstance(event, ev.VoteDenied | ev.AppendRefused):
         delivery = refused_request(trace, position, event, limit=position)
-        return delivery and _refusal(trace, event.server, delivery, position)
+        return _refusal(trace, event.server, delivery, position) if delivery else None
     if not isinstance(event, ev.MessageSent | ev.MessageDelivered):
         return None
     reply = event.message
@@ -115,7 +115,7 @@ def _refusal_of_reply(
 ) -> Refusal | None:
     if not reply.reason and not trace.view_after(position).servers[sent.source].node:
         delivery = _oldest_unanswered(trace, position, sent)
-        return delivery and _refusal(trace, sent.source, delivery, position)
+        return _refusal(trace, sent.source, delivery, position) if delivery else None
     for place, event in _backwards(trace, position, limit=position):
         if _records(event, sent, reply):
             return find_refusal(trace, place)
@@ -139,18 +139,22 @@ def _records(event: ev.Event, sent: ev.MessageSent, reply: Reply) -> bool:
 def _oldest_unanswered(trace: Trace, position: int, sent: ev.MessageSent) -> Delivery | None:
     """The request that a reply answers, given that each request gets one reply, in order."""
     deliveries: deque[Delivery] = deque()
+    server = sent.source
+    peer = sent.target
+    reply_type = type(sent.message)
     for place, event in enumerate(trace[:position]):
-        match event:
-            case ev.Restarted(server=sent.source):
-                deliveries.clear()
-            case ev.MessageDelivered(source=sent.target, target=sent.source, message=request):
-                if isinstance(request, Request) and _REPLY_TYPES[type(request)] is type(
-                    sent.message
-                ):
-                    deliveries.append(Delivery(place, request))
-            case ev.MessageSent(source=sent.source, target=sent.target, copy_of=0):
-                if deliveries and type(event.message) is type(sent.message):
-                    deliveries.popleft()
+        if isinstance(event, ev.Restarted) and event.server == server:
+            deliveries.clear()
+        elif isinstance(event, ev.MessageDelivered):
+            request = event.message
+            is_inbound = (event.source, event.target) == (peer, server)
+            is_same_rpc = _REPLY_TYPES.get(type(request)) is reply_type
+            if is_inbound and is_same_rpc and isinstance(request, Request):
+                deliveries.append(Delivery(place, request))
+        elif isinstance(event, ev.MessageSent) and not event.copy_of:
+            is_outbound = (event.source, event.target) == (server, peer)
+            if deliveries and is_outbound and type(event.message) is reply_type:
+                deliveries.popleft()
     return deliveries[0] if deliveries else None
 
 

@@ -120,7 +120,9 @@ def _figure_2_text(refusal: Refusal, given_reason: Reason, event: Event) -> str:
             f"requires that: {values}. {'§5.3' if is_append else '§5.2, §5.4.1'}"
         )
     step = 1 if reason is Reason.STALE_TERM else 2
-    ending = why_refused(event) if reason is given_reason else _SECTIONS[reason]
+    # The event alone does not say whom the server has voted for, but the values do.
+    adds_to_values = reason is given_reason and reason is not Reason.ALREADY_VOTED
+    ending = why_refused(event) if adds_to_values else _SECTIONS[reason]
     return f"{server.id} refused, as step {step} of {rpc} in Figure 2 requires: {values}. {ending}"
 
 

@@ -2,7 +2,7 @@
 
 from playwright.sync_api import Page, expect
 
-from browser.lab_page import LIMIT_MS, button, opened
+from browser.lab_page import LIMIT_MS, button, opened, printed
 
 SHOP = """
 from raftcore import Cluster, Refused
@@ -67,6 +67,9 @@ def test_a_narrow_lab_shows_the_limit_of_a_long_command(notebook: Page):
     field = bar.get_by_label("command", exact=True)
     field.fill(f"SET {'a_long_key_' * 8} {'a_long_value_' * 8}")
     field.press("Enter")
+    expect(bar).to_contain_text("waiting", timeout=LIMIT_MS)
+    # The limit is shown once the command is late.
+    printed(notebook, "[cluster.crash('S1'), cluster.crash('S2'), cluster.run_for(400)]")
     outcome = bar.get_by_text("of at most 10 s")
     outcome.wait_for(timeout=LIMIT_MS)
     outcome_box = outcome.bounding_box()

@@ -222,10 +222,10 @@ def test_a_key_does_not_overtake_a_click_on_the_timeline(open_page, failover):
 
 def test_the_arrows_go_from_event_to_event_and_space_plays(open_page, failover):
     page = open_page(failover)
-    heartbeats = page.locator(".rl-events li[data-kind=heartbeats]")
+    heartbeats = page.locator(".rl-events li[data-kind='idle heartbeats']")
     point_at(page, 0.5)
     expect(heartbeats).to_have_count(0)
-    page.get_by_role("button", name="heartbeats", exact=True).dispatch_event("click")
+    page.get_by_role("button", name="idle heartbeats", exact=True).dispatch_event("click")
     expect(heartbeats.first).to_be_attached()
     before = clock_ms(page)
     newest = page.locator(".rl-events li").first

@@ -23,6 +23,17 @@ cluster = Cluster(seed=8, config=FIGURE_2, client_sessions=True)
 cluster.run_for(400)
 cluster.partition({"S1", "S2"}, {"S3", "S4"}, {"S5"})
 lab = Lab(cluster, playing=False).dock()"""
+HALFWAY = """from raftcore import Cluster
+from widgets import Lab
+cluster = Cluster(seed=2, delay_ms=(10, 10))
+cluster.set_timers({"S1": 20})
+cluster.run_for(25.5)
+lab = Lab(cluster, playing=False).dock()"""
+IS_MIDDLE_FREE = """(links) => links.map((link) => {
+    const middle = link.getPointAtLength(link.getTotalLength() / 2);
+    const { x, y } = middle.matrixTransform(link.getScreenCTM());
+    return document.elementFromPoint(x, y) === link;
+})"""
 CLICKABLE_LENGTHS = """(links, ignoresMessages) => Object.fromEntries(links.map((link) => {
     let length = 0;
     for (let along = 0; along < link.getTotalLength(); along++) {
@@ -87,3 +98,9 @@ def test_a_click_beside_a_link_selects_it(notebook: Page):
     box = notebook.locator(".rl-ring [data-link=S2-S3]").bounding_box()
     notebook.mouse.click(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2 + 7)
     expect(notebook.locator(".rl-menu-title")).to_contain_text("S2 – S3")
+
+
+def test_a_click_on_the_middle_of_a_link_misses_the_message_there(notebook: Page):
+    opened(notebook, HALFWAY)
+    expect(notebook.locator(".rl-ring .still .flight:visible")).to_have_count(4, timeout=LIMIT_MS)
+    assert notebook.locator(".rl-ring [data-link^=S1]").evaluate_all(IS_MIDDLE_FREE) == [True] * 4

@@ -148,6 +148,5 @@ def test_a_wait_says_that_the_end_of_simulated_time_cut_it_short(wait):
     assert str(caught.value) == Mentions("time limit … 1e+12 ms")
 
 
-def test_the_search_for_a_notable_event_says_why_it_ends_early():
-    with pytest.raises(ControlError, match="nothing is left"):
-        Playhead(one_second_old(is_down=True)).next_notable()
+def test_the_search_for_a_notable_event_ends_if_nothing_is_left_to_happen():
+    assert not Playhead(one_second_old(is_down=True)).next_notable()

@@ -70,6 +70,8 @@ class Student:
         """Send a command of the browser (widgets/play/commands.py), which the lab must accept."""
         handle_command(self._player, {"type": command, **fields})
         assert not self.notice, self.notice
+        if command == "NextNotable":
+            assert not self._player.confirmation, "this step finds nothing"
 
     def step_until(self, is_seen: Callable[[], object]) -> list[str]:
         """Click › until this is true. Returns the sentence of each step."""

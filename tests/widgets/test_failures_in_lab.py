@@ -13,6 +13,7 @@ from raftcore import Cluster
 from raftcore.checks.causes import Cause
 from raftcore.conformance import check_node
 from raftcore.explain import why_no_leader, why_not_committed
+from raftcore.explain.node_reasons import why_refused_at
 from raftcore.fuzz import silent
 from raftcore.nodes import AppendEntries
 from raftcore.vocabulary.events import (
@@ -152,3 +153,15 @@ def test_a_follower_that_refuses_an_entry_is_not_said_to_lack_the_message():
     assert narration == Mentions("S2 … prevLogTerm … 1 … term 0 … prevLogIndex 0")
     assert why == Mentions("S2 … step 2 … prevLogTerm … 1 … term 0 … prevLogIndex 0")
     assert why_not_committed(run.view, 1) == Mentions("S2 … refused … prevLogIndex 0")
+
+
+def test_a_refusal_names_the_earlier_vote_once():
+    cluster = Cluster(seed=2)
+    cluster.set_timers({"S1": 20, "S2": 20})
+    cluster.run_for(100)
+    for position, event in enumerate(cluster.trace):
+        if isinstance(event, VoteDenied):
+            vote = cluster.trace.view_after(position).servers[event.server].voted_for
+            answer = why_refused_at(cluster.trace, position)
+            assert answer == Mentions("for itself" if vote == event.server else f"for {vote}")
+            assert "another candidate" not in answer

@@ -345,7 +345,9 @@ class Player:
         with self._lock:
             playhead = self.playhead
             if not self.slow_motion.is_calling:
-                playhead.next_notable()
+                if not playhead.next_notable():
+                    end_ms = playhead.main.branch.adapter.end_ms
+                    self.confirmation = f"Nothing else of note happens up to {end_ms:,.0f} ms."
                 return
             start = playhead.moments[0]
 

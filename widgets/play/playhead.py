@@ -31,7 +31,12 @@ from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action
-from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStepError
+from raftcore.vocabulary.errors import (
+    ConditionNotReached,
+    ConfigError,
+    ControlError,
+    IncompleteStepError,
+)
 from raftcore.vocabulary.scalars import int_argument
 from widgets.play.branch import (
     Branch,
@@ -282,36 +287,32 @@ class Playhead:
             notable = branch.notable_events.before(branch.run.trace.position_before(self.shown_ms))
             self.go_to(notable.at_ms if notable else 0.0)
 
-    def next_notable(self) -> None:
-        """Show the moment of the next notable event.
+    def next_notable(self) -> bool:
+        """Show the moment of the next notable event, and return whether there is one.
 
-        If the run has none yet, continue it until one happens.
+        If a cluster has none yet, continue it until one happens, for at most NOTABLE_WITHIN_MS.
 
-        Raises ControlError at the end of a recording or of a cluster that a call is running, and if
-        nothing notable happens within NOTABLE_WITHIN_MS.
+        Raises ControlError at the end of a cluster that a call is running.
         """
         with self.own_clocks() as has_clocks:
             branch = self.main.branch
             position = self.moments[0].position
+
+            def has_notable() -> bool:
+                return branch.notable_events.after(position) is not None
+
             notable = branch.notable_events.after(position)
-            if notable is None:
-                if branch.cluster is None:
-                    raise ControlError("nothing notable follows in this run")
+            if notable:
+                self.go_to(notable.at_ms)
+            elif branch.cluster is not None:
                 if not has_clocks:
                     raise ControlError(CLOCK_IS_OWNED)
                 self.go_to_end()
-                until_ms = branch.cluster.now_ms + NOTABLE_WITHIN_MS
-                while branch.notable_events.after(position) is None:
-                    if branch.cluster.now_ms >= until_ms:
-                        raise ControlError(
-                            f"nothing notable happened in the last {NOTABLE_WITHIN_MS:,.0f} ms"
-                        )
-                    if not branch.cluster.step():
-                        raise ControlError("nothing is left to happen until you act on the cluster")
-            else:
-                self.go_to(notable.at_ms)
+                with suppress(ConditionNotReached):
+                    branch.cluster.run_until(has_notable, NOTABLE_WITHIN_MS)
             if has_clocks:
                 self._catch_up()
+            return has_notable()
 
     def advance(self, span_ms: float) -> bool:
         """Move forward by this simulated time; at the end of a cluster, continue it.

@@ -257,12 +257,18 @@ def _short_predicate(view: ClusterView, obstacle: Obstacle) -> str:
     if obstacle.kind is Kind.STOPPED:
         return "is paused" if server.alive else "is down"
     if is_cut_both_ways(view, obstacle):
-        return "is cut off"
+        return "is cut off" if _is_alone(view, server.id) else f"is cut off from {obstacle.peer}"
     if (server.id, obstacle.peer) in view.cut_ms:
         return "can't answer it"
     if (obstacle.peer, server.id) in view.cut_ms:
         return "does not hear it"
     return f"has a {link_problem_of(view, obstacle)} link"
+
+
+def _is_alone(view: ClusterView, name: ServerId) -> bool:
+    """Whether a server's links with all other servers are cut in both directions."""
+    peers = view.servers.keys() - {name}
+    return all((name, peer) in view.cut_ms and (peer, name) in view.cut_ms for peer in peers)
 
 
 # ---- elections

@@ -47,6 +47,12 @@ def leads_or_not(event: events.RoleChanged) -> str:
     return f"{event.server} is in term {event.term}, and does not lead"
 
 
+def leader_recognized(event: events.LeaderRecognized) -> str:
+    if event.leader == event.server:
+        return f"{event.server} begins to lead term {event.term}"
+    return f"{event.server} recognizes {event.leader} as leader of term {event.term}"
+
+
 def entries_appended(event: events.EntriesAppended) -> str:
     if not event.entries:
         return f"{event.server} appended no entries"
@@ -225,10 +231,7 @@ EventText = Callable[[Any], str]
 
 EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.RoleChanged: ("elections", role_changed),
-    events.LeaderRecognized: (
-        "elections",
-        lambda e: f"{e.server} recognizes {e.leader} as leader of term {e.term}",
-    ),
+    events.LeaderRecognized: ("elections", leader_recognized),
     events.VoteGranted: (
         "elections",
         lambda e: (

@@ -28,6 +28,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.opaque_notes import first_commands
+from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text, commands_text
 from widgets.text.format import clip, printable
@@ -108,7 +109,7 @@ def message_summary(message: Message) -> str:
         case RequestVoteReply():
             return (
                 f"RequestVote reply {sign(message.vote_granted)}, "
-                f"term {message.term}{reason_suffix(message.reason)}"
+                f"term {message.term}{_refusal_suffix(message.reason)}"
             )
         case PreVote():
             return f"PreVote for term {message.next_term}"
@@ -124,11 +125,12 @@ def message_summary(message: Message) -> str:
                 f", has the log up to entry {message.match_index}" if message.match_index else ""
             )
             return f"AppendEntries reply +{match_text}"
-        case AppendEntriesReply(reason=None, prev_log_index=0):  # a node need not name the index
-            return "AppendEntries reply −"
         case AppendEntriesReply():
+            # A refusal for an older term names no index, and a node's refusal need not name one.
+            position_text = f" at index {message.prev_log_index}" if message.prev_log_index else ""
             return (
-                f"AppendEntries reply −{reason_suffix(message.reason)} at {message.prev_log_index}"
+                f"AppendEntries reply −{position_text}, "
+                f"term {message.term}{_refusal_suffix(message.reason)}"
             )
         case InstallSnapshot(data=b"", done=False):
             return (
@@ -159,6 +161,11 @@ def message_summary(message: Message) -> str:
             return f"{name}{term}"
         case _:
             assert_never(message)
+
+
+def _refusal_suffix(reason: Reason | None) -> str:
+    """The reason after a reply's own term, which "older term" would seem to describe."""
+    return ", the request's term is older" if reason is Reason.STALE_TERM else reason_suffix(reason)
 
 
 def _opaque_commands(message: Opaque) -> str:

@@ -9,6 +9,7 @@ from msgspec import Struct
 from raftcore.trace.faults import FaultTracker
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.link_state import Link
+from widgets.text.commands import server_ranges
 from widgets.text.faults import CUT, disk_fault_texts
 
 Direction: TypeAlias = tuple[Address, Address]
@@ -45,14 +46,17 @@ def server_faults(tracker: FaultTracker, groups: list[list[ServerId]]) -> Iterat
 
 
 def _partition_faults(groups: list[list[ServerId]]) -> Iterator[ServerFault]:
-    """The smaller sides are cut off. An even split singles out no side, so each is named."""
+    """The smaller sides have the fault. An even split singles out no side, so each is named."""
     if len(groups) == 1:
         return
     sizes = [len(group) for group in groups]
     for group in groups:
+        others = server_ranges(name for side in groups if side is not group for name in side)
         for server in group:
-            if len(group) == 1 or len(group) < max(sizes):
+            if len(group) == 1:
                 yield ServerFault(server, "cut", ("cut off",))
+            elif len(group) < max(sizes):
+                yield ServerFault(server, "cut", (f"split from {others}", "split"))
             elif sizes.count(len(group)) > 1:
                 yield ServerFault(server, "cut", (f"split ({' '.join(group)})", "split"))
 

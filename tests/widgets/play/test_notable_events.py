@@ -7,11 +7,13 @@ from helpers.playheads import recorded
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.staging import NO_TIMEOUTS, with_logs
 from raftcore.trace.run import Run
-from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import AppendRefused
 from widgets.play.branch import Branch
 from widgets.play.notable_events import NotableEvent, NotableEvents
+from widgets.play.player import Player
+from widgets.play.player_commands import handle_command
 from widgets.play.playhead import Playhead
 
 
@@ -181,16 +183,26 @@ def test_the_next_step_lets_a_cluster_continue_until_something_notable_happens()
         head.next_notable()
         assert head.shown_ms == cluster.now_ms == all_of(cluster)[place].at_ms
     assert cluster.view.leaders
-    with pytest.raises(ControlError, match=r"nothing notable.* 1,000 ms"):
-        head.next_notable()
+    elected_ms = cluster.now_ms
+    assert not head.next_notable()
+    assert cluster.now_ms == elected_ms + 1_000
+
+
+def test_a_step_too_many_is_no_error_and_does_not_jump_to_a_distant_timer():
+    cluster = with_logs(1, {"S1": "1", "S2": "1", "S3": "1"}, NO_TIMEOUTS)
+    player = Player(cluster)
+    handle_command(player, {"type": "NextNotable"})
+    assert cluster.now_ms < 2_000
+    assert not player.notice
+    assert player.confirmation
+    player.close()
 
 
 def test_a_recording_ends():
     head = Playhead(recorded(with_leader()))
     head.next_notable()
     head.next_notable()
-    with pytest.raises(ControlError, match="nothing notable follows"):
-        head.next_notable()
+    assert not head.next_notable()
 
 
 def test_each_event_is_read_once_and_look_ups_read_none():

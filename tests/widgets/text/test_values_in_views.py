@@ -1,5 +1,6 @@
 """A key or value reads the same in every view, and values that differ look different."""
 
+import re
 from html import unescape
 from xml.etree import ElementTree as ET
 
@@ -216,3 +217,11 @@ def test_a_snapshot_without_sessions_marks_both_stores():
     stores = stores_of(cluster.view)
     values = stores.values_of("x")
     assert len({values[name] for name in stores.servers_in("diverged")}) == 2
+
+
+@pytest.mark.parametrize("odd", range(5))
+def test_equal_stores_are_not_said_to_differ_from_each_other(odd: int):
+    stores = stores_with(*("+" if place == odd else "++" for place in range(5)))
+    sides = [re.findall(r"S\d", side) for side in remark(stores).split("differ")]
+    assert sorted(map(len, sides)) == [1, 4]
+    assert [f"S{odd + 1}"] in sides

@@ -18,7 +18,7 @@ class EventFeed {
   state;
 
   /** @param {HTMLElement} root @param {Send} send @param {string[]} hiddenKinds */
-  constructor(root, send, hiddenKinds = ["heartbeats"]) {
+  constructor(root, send, hiddenKinds = ["idle heartbeats"]) {
     this.send = send;
     this.isScrolled = false;
     /** @type {Set<string>} */

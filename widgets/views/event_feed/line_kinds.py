@@ -5,7 +5,7 @@ from raftcore.vocabulary.events import AnyEvent, MessageDropped, MessageSent
 from widgets.play.message_meaning import heartbeat_content, is_bare
 from widgets.text.events import PRINTED, STEPS, event_kind
 
-HEARTBEATS = "heartbeats"
+HEARTBEATS = "idle heartbeats"
 """The kind of idle heartbeats and their replies. The feed hides it until a person asks for it."""
 
 KINDS = (

@@ -30,6 +30,17 @@ export function findRetries(layout) {
   return retries;
 }
 
+/**
+ * The retry that a column's heading may name: none if a row has another entry at this index.
+ * @param {number} index @param {LogLayout} layout
+ */
+export function retryOfColumn(index, layout) {
+  const retry = layout.retries.find((candidate) => candidate.index === index);
+  if (!retry) return undefined;
+  const entries = layout.state.servers.map((server) => layout.entryAt(index, server));
+  return entries.every((entry) => !entry || entry === retry.entry) ? retry : undefined;
+}
+
 /** The line, whose note says so if it is a retry. @param {Line} line @param {Retry[]} retries */
 export function withRetry(line, retries) {
   const retry = retries.find(({ index, entry }) => index === line.index && entry === line.entry);

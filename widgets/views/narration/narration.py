@@ -93,11 +93,20 @@ def narration_of(frame: Frame) -> Narration:
     cause = failure.cause if failure else None
     if cause and cause.servers and cause.at_ms == at_ms:
         return Narration(clip(f"{cause.sentence}.", MAX_LENGTH), cause.servers)
-    begin = frame.trace.position_before(at_ms)
+    if report := narrated_violation(frame, position):
+        return _violation_narration(report)
+    return narrate(frame.trace, position)
+
+
+def narrated_violation(frame: Frame, position: int) -> ViolationReport | None:
+    """The violation among the simultaneous events that end at this position."""
+    if not position:
+        return None
+    begin = frame.trace.position_before(frame.trace[position - 1].at_ms)
     for report in frame.check_report.first_violations:
         if begin <= report.detected_at_position < position:
-            return _violation_narration(report)
-    return narrate(frame.trace, position)
+            return report
+    return None
 
 
 def _violation_narration(report: ViolationReport) -> Narration:

@@ -13,8 +13,8 @@ import { visibleEdges } from "../../js/popover.js";
  */
 
 export const CLIENT = { width: 60, height: 20 };
-/** How far a message flies to the side of its link. */
-export const ASIDE = 5;
+/** How far a message flies to the side of its link: enough that a click on the line misses it. */
+export const ASIDE = 8;
 
 /** @param {string} source @param {string} target */
 export function linkName(source, target) {

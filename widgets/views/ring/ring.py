@@ -42,6 +42,7 @@ from widgets.text.cluster_status import chances
 from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.messages import message_text
 from widgets.text.quorums import shown_configuration
+from widgets.views.accused_servers import accused_servers
 from widgets.views.base import View
 from widgets.views.ring.clients import client_states
 from widgets.views.ring.ring_svg import ring_svg
@@ -115,9 +116,7 @@ class Ring(View):
         self._update_flights(view, new_messages if frame.lab.playing else {})
         return {
             **ring_state(view, frame.syncing),
-            "violated": sorted(
-                frame.check_report.servers | frame.check_report.blamed_at(view.at_ms)
-            ),
+            "violated": sorted(accused_servers(frame) | frame.check_report.blamed_at(view.at_ms)),
             "can_add_server": len(view.servers) < SMALL_CLUSTER,
             "available_commands": self._available_commands,
             "now_ms": view.at_ms,

@@ -28,8 +28,11 @@ import { reservedBoxes, sideOf } from "./layout.js";
 
 const INSET_PX = 8; // Left free at both ends of a path, so that a message covers no server.
 const HEADING_STEP = 10; // Headings are rounded, because each one needs its own cached picture.
-/** The places along a link to try for the mark of its held messages, the best first. */
-const HELD_SHARES = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8, 0.1, 0.9];
+/**
+ * The places along a link to try for the mark of its held messages, the best first. The middle
+ * comes last, since that is where people click to select the link.
+ */
+const HELD_SHARES = [0.3, 0.7, 0.2, 0.8, 0.1, 0.9, 0.4, 0.6, 0.5];
 
 /**
  * Whether a message waits for the user: it was held, or it has the very long delay of delivery by

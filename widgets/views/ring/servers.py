@@ -103,7 +103,8 @@ def votes(view: ClusterView, candidate: ServerView) -> list[VoteState]:
             return "held"  # The candidate has received this vote.
         if peer in voters_in_flight:
             return "flying"
-        return "refused" if peer in candidate.denied else "none"
+        has_refused = peer in candidate.denied or candidate.replies.get(peer) is False
+        return "refused" if has_refused else "none"
 
     peers = candidate.configuration.all_voters or tuple(view.servers)
     return [

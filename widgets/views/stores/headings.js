@@ -27,11 +27,13 @@ export function drawHeadings(node, groups, state) {
 /** @typedef {{ text: string, title: string, class?: string | false, "data-store"?: string }} Word */
 
 /** @param {number[]} group @param {StoresState} state @returns {Word[]} */
-function wordsOf(group, { servers }) {
-  if (!group.length) return [{ text: STORES.newest, title: STORES.aboutNewest }];
+function wordsOf(group, state) {
+  if (!group.length) return [{ text: newestHeading(state), title: STORES.aboutNewest }];
+  const { servers } = state;
+  const isLarge = servers.length > MAX_LISTED_SERVERS;
   /** @type {Word[]} */
-  const words = rangesOf(group, servers).map((range) => ({
-    text: range.length > 1 ? `${range[0].id}–${range[range.length - 1].id}` : range[0].id,
+  const words = rangesOf(group, servers, isLarge).map((range) => ({
+    text: rangeName(range),
     title: range.map(STORES.condition).join("\n"),
     class: range.every(({ condition }) => condition === "diverged") && "rl-diverged",
     "data-store": range[0].id,
@@ -41,20 +43,33 @@ function wordsOf(group, { servers }) {
   return words;
 }
 
+/** Names the running servers that have no column of their own. @param {StoresState} state */
+function newestHeading({ servers, columns }) {
+  const separate = columns.flat();
+  const group = [...servers.keys()].filter(
+    (place) => !separate.includes(servers[place].id) && servers[place].condition !== "crashed",
+  );
+  return [STORES.newest, ...rangesOf(group, servers, true).map(rangeName)].join(" ");
+}
+
+/** @param {StoreHeading[]} range */
+function rangeName(range) {
+  return range.length > 1 ? `${range[0].id}–${range[range.length - 1].id}` : range[0].id;
+}
+
 /**
  * Splits a group into the servers that are named by one word, such as "S1–S7".
- * @param {number[]} group @param {StoreHeading[]} servers
+ * @param {number[]} group @param {StoreHeading[]} servers @param {boolean} isCompact
  */
-function rangesOf(group, servers) {
+function rangesOf(group, servers, isCompact) {
   /** @type {StoreHeading[][]} */
   const ranges = [];
   for (const place of [...group].sort((one, other) => one - other)) {
     if (group.includes(place - 1)) ranges[ranges.length - 1].push(servers[place]);
     else ranges.push([servers[place]]);
   }
-  const isLarge = servers.length > MAX_LISTED_SERVERS;
   const isNumbered = servers.every(({ id }, place) => id === `S${place + 1}`);
   return ranges.flatMap((range) =>
-    isLarge && isNumbered && range.length > 2 ? [range] : range.map((server) => [server]),
+    isCompact && isNumbered && range.length > 2 ? [range] : range.map((server) => [server]),
   );
 }

@@ -1,7 +1,7 @@
 """The columns of the stores' table: servers with equal stores share one.
 
 In a busy run these groups change with every write, faster than anyone can read. Then one column has
-the newest values and names no server, and only the stores with a lasting difference have their own.
+the newest values of all stores, except those with a lasting difference, which have their own.
 """
 
 from collections import deque

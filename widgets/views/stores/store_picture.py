@@ -18,6 +18,7 @@ from msgspec import Struct
 from raftcore._support.natural_order import natural_sort_key
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import counted
+from widgets.text.commands import server_ranges
 from widgets.view_data.shapes import (
     MARGIN_PX,
     VALUE_LINES,
@@ -220,7 +221,10 @@ class StorePictureLayout:
     def _names(self, group: list[ServerId]) -> str:
         """Such as "S1 S2 S5"."""
         servers = self._stores.standings
-        words = [NEWEST_HEADING] if NEWEST_HEADING in group else []
+        words = []
+        if NEWEST_HEADING in group:
+            separate = [*self._stores.troubled_servers(), *self._stores.servers_in("crashed")]
+            words = [NEWEST_HEADING, server_ranges(servers.keys() - separate)]
         is_numbered = all(name == f"S{number}" for number, name in enumerate(servers, 1))
         for is_in_group, neighbours in groupby(servers, key=lambda name: name in group):
             names = list(neighbours) if is_in_group else []

@@ -8,6 +8,7 @@ from functools import lru_cache
 from typing import TypedDict
 
 from raftcore.statemachine.display_text import excerpts, first_differences, key_text, value_text
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.format import LONGEST_DETAIL, clip
 from widgets.views.stores.constants import ALL_AGREE, ONLY_KEY_DIFFERS, SOME_DIFFER
@@ -162,7 +163,7 @@ def remark(keys: StoreKeys) -> str:
         explanation = (
             "after the same number of entries" if have_same_lag else "by more than their lag"
         )
-        sentences.append(f"The stores of {join_with_and(diverged_servers)} differ {explanation}.")
+        sentences.append(f"{_divergence_text(keys, diverged_servers)} {explanation}.")
     stale_servers = keys.servers_in("stale")
     if stale_servers:
         lags = {keys.standings[name].behind for name in stale_servers}
@@ -178,3 +179,16 @@ def remark(keys: StoreKeys) -> str:
         verb = "is" if len(crashed_servers) == 1 else "are"
         sentences.append(f"{join_with_and(crashed_servers)} {verb} down.")
     return " ".join(sentences)
+
+
+def _divergence_text(keys: StoreKeys, diverged_servers: list[ServerId]) -> str:
+    """A clause that names both sides of a divergence, since the stores of one side may be equal."""
+    equal_servers = [name for name in diverged_servers if name in keys.groups[0]]
+    other_servers = [name for name in diverged_servers if name not in equal_servers]
+    other_names = join_with_and(other_servers)
+    if len(other_servers) == 1:
+        subject = f"The store of {other_names} differs"
+    else:
+        subject = f"The stores of {other_names} differ"
+    pronoun = "that" if len(equal_servers) == 1 else "those"
+    return f"{subject} from {pronoun} of {join_with_and(equal_servers)}"

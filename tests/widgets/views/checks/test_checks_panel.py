@@ -60,6 +60,7 @@ def rows_to_frame(cluster: Cluster) -> Frame:
     checked = RunChecker(cluster).report_at(len(cluster.trace), paused=True)
     return Frame(
         view=cluster.view,
+        trace=cluster.trace,
         events=tuple(cluster.trace),
         position=len(cluster.trace),
         check_report=checked,

@@ -135,7 +135,7 @@ def test_a_waiting_request_stays_in_view_and_says_that_it_needs_a_session():
     for key in ("first", "second"):
         cluster.client("C2").get(key, mode=ReadMode.STALE)
     assert line_of(cluster) == Mentions("C2 … second")
-    assert state_of(cluster)["waiting_client"] == "C1"
+    assert CommandBar().view_state(Frame(view=cluster.view))["waiting_client"] == "C1"
     drawn = [(one["status"], one["server"]) for one in client_states(cluster.view)]
     assert drawn == [("waiting", "S1"), ("done", cluster.view.routes["C2"].answered_by)]
 
@@ -227,3 +227,22 @@ def test_a_client_that_never_gives_up_has_no_limit():
     cluster = cluster_without_servers(1e12)
     cluster.submit("SET x 1")
     assert "at most" not in line_of(cluster)
+
+
+def test_a_healthy_write_shows_no_limit_and_no_question_while_the_lab_plays():
+    cluster = Cluster(seed=1)
+    cluster.run_until_elected()
+    cluster.submit("SET x 1")
+    while cluster.view.waiting:
+        state = CommandBar().view_state(Frame(view=cluster.view, lab=LabState(playing=True)))
+        assert "at most" not in state["request"]["outcome"]
+        assert state["waiting_client"] is None
+        cluster.step()
+
+
+def test_a_late_write_can_be_asked_about_while_the_lab_plays():
+    cluster = cluster_without_servers(10_000)
+    cluster.submit("SET x 1", client="C1")
+    cluster.run_for(1_000)
+    state = CommandBar().view_state(Frame(view=cluster.view, lab=LabState(playing=True)))
+    assert state["waiting_client"] == "C1"

@@ -185,7 +185,7 @@ def test_in_the_static_picture_close_faults_name_their_servers():
     cluster.isolate("S4")
     cluster.run_for(300)
     assert re.search(
-        r"S1\|cut off.*S2\|leads.*down.*S3\|paused.*S4\|cut off", picture_text(cluster)
+        r"S1\|split.*S2\|leads.*down.*S3\|paused.*S4\|split.*cut off", picture_text(cluster)
     )
 
 

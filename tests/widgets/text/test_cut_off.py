@@ -1,0 +1,62 @@
+"""The words "cut off" say from whom, unless a server is cut off from all others."""
+
+import re
+from itertools import combinations, permutations
+from random import Random
+
+import pytest
+
+from raftcore import Cluster
+from raftcore.trace.faults import FaultTracker
+from widgets.text.cluster_status import cluster_status
+from widgets.view_data.server_faults import server_faults
+from widgets.views.ring.servers import sides
+
+
+def with_random_cuts(seed: int) -> Cluster:
+    random = Random(seed)
+    cluster = Cluster(size=random.choice([3, 4, 5, 7]), seed=seed)
+    cluster.run_until_elected()
+    cluster.run_for(100)
+    names = cluster.server_ids
+    side = random.sample(names, random.randrange(len(names)))
+    for one, other in combinations(names, 2):
+        if (one in side) != (other in side) or random.random() < 0.2:
+            cluster.cut(one, other)
+    return cluster
+
+
+def names_in(text: str) -> set[str]:
+    names = set(re.findall(r"S\d", text))
+    for first, last in re.findall(r"S(\d)–S(\d)", text):
+        names.update(f"S{number}" for number in range(int(first), int(last)))
+    return names
+
+
+def check_claim(cluster: Cluster, subjects: set[str], rest: str) -> None:
+    """`rest` names those from whom the subjects are cut off, or else it means all."""
+    for name in subjects:
+        peers = names_in(rest) or set(cluster.server_ids) - {name}
+        for peer in peers:
+            assert set(permutations((name, peer))) <= cluster.view.cut_ms.keys()
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_in_the_status_line(seed: int):
+    cluster = with_random_cuts(seed)
+    text = cluster_status(cluster.view).text
+    names = r"S\d(?:(?:, | and )S\d)*"
+    for subjects, rest in re.findall(rf"({names}) (?:is|are) cut off( from S\d)?", text):
+        # The name before a comma may end the previous clause.
+        own_subjects = subjects.removeprefix(f"{cluster.view.latest_leader.id}, ")
+        check_claim(cluster, names_in(own_subjects), rest)
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_in_the_lanes_of_the_plot(seed: int):
+    cluster = with_random_cuts(seed)
+    tracker = FaultTracker(cluster.server_ids, cluster.view.config)
+    for fault in server_faults(tracker, sides(cluster.view)):
+        for label in fault.labels:
+            if label.startswith(("cut off", "split from")):
+                check_claim(cluster, {fault.server}, label)

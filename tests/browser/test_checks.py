@@ -175,13 +175,14 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     ).first
     entry.click()
     expect(answer(notebook)).to_contain_text(
-        re.compile(r"not committed\?.*cut off.*can't commit.*stored it.* §5\.3"),
+        re.compile(r"committed\?.*cut off.*can't commit.*stored it.* §5\.3"),
         timeout=LIMIT_MS,
     )
-    asked, answered = entry.bounding_box(), answer(notebook).bounding_box()
-    assert asked
-    assert answered
-    assert abs(answered["y"] - asked["y"]) < 200
+    for place in (".rl-lab-ring", ".rl-lab-logs"):
+        box = notebook.locator(place).bounding_box()
+        assert answer(notebook).bounding_box()["x"] >= box["x"] + box["width"] - 1
+    button(notebook, "back").click()
+    expect(answer(notebook)).to_be_visible()
     notebook.keyboard.press("Escape")
     expect(answer(notebook)).to_have_count(0)
 
@@ -198,6 +199,14 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     expect(answer(notebook)).to_contain_text(
         "S1, S2 and S3 have crashed. The remaining 2 of 5 are not a majority.", timeout=LIMIT_MS
     )
+
+
+def test_why_beside_a_rule_that_differs_is_about_that_rule(notebook: Page):
+    opened(notebook, WRONG_ANSWER)
+    notebook.locator(".rl-lab-narration").get_by_role("button", name="Why?").click()
+    expect(answer(notebook)).to_contain_text("your answer_append_entries", timeout=LIMIT_MS)
+    panel = notebook.locator(".rl-panel[data-open]").bounding_box()
+    assert answer(notebook).bounding_box()["y"] >= panel["y"] + panel["height"] - 1
 
 
 def test_a_mistake_in_an_exercise_opens_as_a_table_until_the_next_try(notebook: Page):

@@ -76,9 +76,11 @@ def test_a_toast_covers_neither_a_sentence_nor_a_button(notebook: Page):
     )
     button(notebook, "undo").click()
     expect(notebook.locator(".rl-notice")).to_be_visible(timeout=LIMIT_MS)
-    toast, plot = (notebook.locator(part).bounding_box() for part in (".rl-notice", ".rl-commit"))
-    assert plot["x"] <= toast["x"] <= toast["x"] + toast["width"] <= plot["x"] + plot["width"]
-    assert plot["y"] <= toast["y"] <= toast["y"] + toast["height"] <= plot["y"] + plot["height"]
+    toast, keys = (notebook.locator(part).bounding_box() for part in (".rl-notice", ".rl-kv"))
+    assert keys["x"] <= toast["x"] <= toast["x"] + toast["width"] <= keys["x"] + keys["width"]
+    assert (
+        keys["y"] + 24 <= toast["y"] <= toast["y"] + toast["height"] <= keys["y"] + keys["height"]
+    )
 
 
 def test_the_toast_of_a_violation_leaves_the_plot_visible(notebook: Page):
@@ -91,7 +93,7 @@ def test_the_toast_of_a_violation_leaves_the_plot_visible(notebook: Page):
     expect(notebook.locator(".rl-row-text:visible")).to_contain_text("Vote Once", timeout=LIMIT_MS)
     toast = notebook.locator(".rl-notice").bounding_box()
     plot = notebook.locator(".rl-commit-track").bounding_box()
-    assert toast["y"] + toast["height"] < plot["y"] + plot["height"] / 10
+    assert toast["y"] > plot["y"] + plot["height"]
 
 
 @pytest.mark.parametrize("cell", ["lab.dock()", "lab.layout.width = '600px'; lab"])

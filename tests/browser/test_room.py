@@ -130,3 +130,24 @@ def test_the_lines_of_the_grid_can_be_moved(notebook: Page):
     expect(logs).to_have_count(2, timeout=LIMIT_MS)
     left, right = (place.bounding_box()["width"] for place in logs.all())
     assert left == pytest.approx(right, abs=1)
+
+
+def test_one_click_enlarges_each_view_and_one_restores_the_dragged_sizes(notebook: Page):
+    dock(notebook)
+    drag(splitter(notebook, "vertical"), right=-60)
+    grid = notebook.locator(".rl-lab-runs").bounding_box()
+    for name in PLACES:
+        place = notebook.locator(f".rl-lab-{name}")
+        dragged = place.bounding_box()
+        enlarge = place.get_by_role("button", name="Enlarge")
+        corner = enlarge.bounding_box()
+        assert corner["y"] == pytest.approx(dragged["y"], abs=2)
+        assert corner["x"] + corner["width"] == pytest.approx(
+            dragged["x"] + dragged["width"], abs=2
+        )
+        enlarge.click()
+        assert visible_places(notebook) == [name]
+        assert place.bounding_box() == pytest.approx(grid, abs=2)
+        place.get_by_role("button", name="Show all views").press("Enter")
+        assert visible_places(notebook) == list(PLACES)
+        assert place.bounding_box() == dragged

@@ -53,7 +53,7 @@ def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
     button(page, "recipes").click()
     page.get_by_role("button", name="Split vote").first.click()
     button(page, "why-leader").click()
-    shows(page, ".rl-why:popover-open", "§")
+    shows(page, ".rl-why:visible", "§")
     page.keyboard.press("Escape")
     open_tab(page, "Checks")
     shows(page, ".rl-checks", "Election Safety")

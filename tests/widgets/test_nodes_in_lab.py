@@ -446,7 +446,7 @@ def test_a_question_claims_only_what_an_opaque_node_reports():
     run = opaque_run()
     position, event = first_commit(run)
     question, _ = resolve(AskAboutEvent(position), run, run.view)
-    assert event_text(event, run.view) in question
+    assert event_text(event, run.view) in question(run.view)
 
 
 def test_evidence_for_lease_reads_claims_only_what_an_opaque_node_reports():

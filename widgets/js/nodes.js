@@ -132,6 +132,7 @@ const ICONS = {
   end: "M3.5 3 9 8l-5.5 5-1-1.1L6.7 8 2.5 4.1zM11 3h1.8v10H11z",
   close: "M4.2 3 8 6.8 11.8 3 13 4.2 9.2 8l3.8 3.8-1.2 1.2L8 9.2 4.2 13 3 11.8 6.8 8 3 4.2z",
   maximise: "M9 2h5v5h-1.5V4.6l-7.9 7.9H7V14H2V9h1.5v2.4l7.9-7.9H9z",
+  restore: "M14 7H9V2h1.5v2.4L13.9 1 15 2.1l-3.4 3.4H14zM2 9h5v5H5.5v-2.4L2.1 15 1 13.9l3.4-3.4H2z",
   warn: "M8 1.5 15 14H1zM7.2 6v4.2h1.6V6zM7.2 11.3v1.5h1.6v-1.5z",
 };
 
@@ -202,7 +203,7 @@ export function setHidden(node, hidden) {
  * Moves the focus to the node's view, or to the playback bar if the view itself is being hidden.
  * @param {Element} node
  */
-function returnFocus(node) {
+export function returnFocus(node) {
   const view = viewOf(node);
   const target =
     view.hidden || view === node ? node.closest(".rl-lab")?.querySelector(".rl-playback") : view;

@@ -6,6 +6,14 @@ export const SPLITTERS = {
   about: "Drag to resize. Double-click to reset.",
 };
 
+export const ENLARGE = {
+  ring: "Enlarge the cluster",
+  commit: "Enlarge the commit plot",
+  log: "Enlarge the logs",
+  kv: "Enlarge kvStore",
+  restore: "Show all views again",
+};
+
 export const LAB = {
   waitingForCell: "Your click is waiting for the running cell. Let the cell end, or interrupt it.",
   kernelStopped: "The kernel stopped. Run the cell again for a new lab.",

@@ -31,9 +31,11 @@ def narrations_of(
     initial_view = run.trace.view_at(0)
     sentences = []
     for view, narration in [(initial_view, beginning(initial_view)), *narrations]:
+        span_ms = narration_span_ms(view)
+        stays = narration.refusal is not None and span_ms > 0
         sentence = {
             "at_ms": view.at_ms,
-            "until_ms": view.at_ms + narration_span_ms(view),
+            "until_ms": run.view.at_ms if stays else view.at_ms + span_ms,
             "text": narration.text,
             "servers": list(narration.servers),
             "entry": narration.entry,

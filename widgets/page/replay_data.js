@@ -251,6 +251,8 @@ export class ReplayData {
       servers,
       entry,
       message: 0,
+      refusal: null,
+      differs: false,
       playing: false,
       has_previous: now > 0,
       has_next: index + 1 < narrations.length,

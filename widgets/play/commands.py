@@ -207,6 +207,10 @@ class AskAboutClient(Struct, frozen=True, tag=True):
     client: ClientId
 
 
+class AskAboutRule(Struct, frozen=True, tag=True):
+    """Why does the user's rule differ from Raft's?"""
+
+
 class CloseAnswer(Struct, frozen=True, tag=True):
     """Remove the question and its answer."""
 
@@ -214,7 +218,7 @@ class CloseAnswer(Struct, frozen=True, tag=True):
 ClusterCommand: TypeAlias = (
     Action | AddServer | SetMembership | SubmitText | TakeActions | HoldMessages | ReleaseMessages
 )
-Question: TypeAlias = AskAboutEntry | AskAboutLeader | AskAboutEvent | AskAboutClient
+Question: TypeAlias = AskAboutEntry | AskAboutLeader | AskAboutEvent | AskAboutClient | AskAboutRule
 PlayerCommand: TypeAlias = (
     PlayRun
     | PauseRun

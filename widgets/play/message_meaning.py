@@ -19,6 +19,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.opaque_notes import is_heartbeat
+from raftcore.vocabulary.reasons import Reason
 
 REPLIES = (AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply)
 
@@ -64,3 +65,22 @@ def repeat_key(message: Message) -> Hashable:
         # The round number differs even if the same entries are sent again.
         return replace(message, round=0)
     return message
+
+
+def is_refusal(message: Message) -> bool:
+    """Whether the message is a reply that refuses a vote, entries, a snapshot or a request."""
+    match message:
+        case RequestVoteReply() | PreVoteReply():
+            return not message.vote_granted
+        case AppendEntriesReply():
+            return not message.success
+        case InstallSnapshotReply():
+            return message.reason is Reason.STALE_TERM
+        case ClientReply():
+            return message.reason is not None and not message.is_answer
+    return False
+
+
+def is_refusal_without_reason(message: Message) -> bool:
+    """Whether it refuses as a user's rule may. The trace has no other event for such a refusal."""
+    return getattr(message, "reason", None) is None and is_refusal(message)

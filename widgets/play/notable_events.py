@@ -19,8 +19,16 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.messages import ClientReply, ClientRequest
+from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import Reason
+from widgets.play.message_meaning import is_refusal_without_reason
 from widgets.play.run_checker import ViolationReport
 from widgets.play.trace_reader import TraceReader
 from widgets.thinning import thinned
@@ -210,6 +218,8 @@ class _Context(Struct):
     retries: _Retries = field(default_factory=_Retries)
     refused: dict[ServerId, Index] = field(default_factory=dict)
     """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
+    received: dict[ServerId, Index] = field(default_factory=dict)
+    """For each server, the prevLogIndex of the latest AppendEntries that reached it."""
     inherited: _InheritedEntries = field(default_factory=_InheritedEntries)
     write: _LatestWrite = field(default_factory=_LatestWrite)
     catch_ups: _CatchUps = field(default_factory=_CatchUps)
@@ -244,6 +254,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         }
         first = trace.view_after(0)
         self._context = _Context(FaultTracker(first.servers, first.config))
+        self._has_nodes = first.known < Facts.ALL
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
         """Read the events up to position `end`. `violations` are all violations known so far."""
@@ -275,10 +286,14 @@ class NotableEvents(TraceReader[_Savepoint]):
                     self._add_reply(event, event.message, position)
                 elif type(event.message) is ClientRequest:
                     self._add_retry(event, event.message, position)
+                elif type(event.message) in (RequestVoteReply, AppendEntriesReply):
+                    self._add_refusal_by_rule(event, position)
                 continue
             if type(event) is events.MessageDelivered:
                 if type(event.message) is ClientReply:
                     context.retries.record_reply(event, event.message)
+                elif type(event.message) is AppendEntries:
+                    context.received[event.target] = event.message.prev_log_index
                 continue
             if type(event) in LEADERSHIP_EVENTS:
                 self._absorb_role(event, position)
@@ -369,6 +384,19 @@ class NotableEvents(TraceReader[_Savepoint]):
                 is_first_to_apply = context.write.record_follower_commit(index)
                 return "apply" if is_first_to_apply else None
         return None
+
+    def _add_refusal_by_rule(self, send_event: events.MessageSent, position: int) -> None:
+        """Add a refusal that is only a reply. Those of another Raft have their own events."""
+        reply = send_event.message
+        if self._has_nodes or send_event.copy_of or not is_refusal_without_reason(reply):
+            return
+        if type(reply) is AppendEntriesReply:
+            context = self._context
+            prev_log_index = context.received.get(send_event.source, 0)
+            if context.refused.get(send_event.source) == prev_log_index:
+                return
+            context.refused[send_event.source] = prev_log_index
+        self._by_kind["refusal"].append(NotableEvent(position, send_event.at_ms, "refusal"))
 
     def _add_retry(
         self, send_event: events.MessageSent, request: ClientRequest, position: int

@@ -32,7 +32,7 @@ def test_the_answer_about_an_entry_stays_until_it_is_closed(split: Cluster):
     with Lab(split, playing=False):
         player = Player.of(split)
         handle_command(player, {"type": "AskAboutEntry", "server": leader, "index": index})
-        assert player.why.question == Mentions(f"entry {index} … {leader} … not committed")
+        assert player.why.question == Mentions(f"entry {index} … {leader} … committed?")
         assert player.why.answer == Mentions("cut off … can't commit … stored")
         assert player.lab_state(player.playhead.moments).why == player.why
         split.heal()

@@ -1,13 +1,13 @@
 // The narration line. While the run plays, each sentence stays long enough not to flicker, and a
 // screen reader speaks only some of them.
 
-import { button, html, icon, setAttributes, setAvailability } from "../../js/nodes.js";
+import { button, html, icon, setAttributes, setAvailability, setHidden } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { Sentence } from "../../js/sentence_row.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { NARRATION } from "./texts.js";
 
-/** @import { Send } from "../../js/runtime.js" */
+/** @import { Command, Send } from "../../js/runtime.js" */
 
 /**
  * How long a sentence stays at least. This is the fastest message's flight at the default speed;
@@ -51,6 +51,12 @@ export class HeldText {
   }
 }
 
+/** @param {NarrationState} state @returns {Command | null} */
+function questionAbout({ refusal, differs }) {
+  if (differs) return { type: "AskAboutRule" };
+  return refusal === null ? null : { type: "AskAboutEvent", position: refusal };
+}
+
 /** @param {HTMLElement} root @param {Send} send */
 function startNarration(root, send) {
   const makeStepButton = (
@@ -72,17 +78,35 @@ function startNarration(root, send) {
   const next = makeStepButton("NextNotable", "on", NARRATION.next);
   const text = html("p", { class: "rl-sentence", "aria-hidden": "true" });
   const liveRegion = html("span", { class: "rl-spoken", role: "status", "aria-live": "polite" });
-  root.append(previous, next, text, liveRegion);
+  /** @type {Command | null} */
+  let question = null;
+  const why = button("Why?", {
+    class: "rl-ask rl-row-ask rl-about-sentence",
+    "data-do": "why-sentence",
+    hidden: true,
+    onclick: () => question && send(question),
+  });
+  root.append(previous, next, text, why, liveRegion);
+  /** @type {Command | null} The question about the latest sentence, which may not be shown yet. */
+  let nextQuestion = null;
   const refreshTabStop = shareTabStop(root, "[data-do]");
   const row = new Sentence(root, text, "narration");
   const visibleText = new HeldText(VISIBLE_MS, (sentence) => {
     setAttributes(text, { text: sentence });
+    showQuestion();
     row.offer(sentence);
   });
   const spokenText = new HeldText(SPEAKING_MS, (sentence) =>
     setAttributes(liveRegion, { text: sentence }),
   );
   let lastHighlightKey = "";
+
+  function showQuestion() {
+    question = nextQuestion;
+    setHidden(why, !question);
+    root.parentElement?.toggleAttribute("data-asks", question !== null);
+    refreshTabStop();
+  }
 
   /** @param {NarrationState} state */
   function highlight({ playing, servers, message, entry }) {
@@ -102,6 +126,8 @@ function startNarration(root, send) {
 
   /** @param {NarrationState} state */
   function update(state) {
+    nextQuestion = questionAbout(state);
+    if (state.text === visibleText.text) showQuestion();
     visibleText.update(state.text, state.playing);
     if (state.text) spokenText.update(state.text, state.playing);
     setAvailability(previous, state.has_previous ? "" : NARRATION.atBeginning, NARRATION.previous);

@@ -3,6 +3,7 @@
 It shares its place with the status, which is shown while there is nothing to narrate.
 """
 
+from raftcore.checks.violation import RuleDifference
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
@@ -20,7 +21,7 @@ RECENT_MS = 150.0
 
 
 class NarrationLine(View):
-    """Sends PreviousNotable and NextNotable (play/commands.py)."""
+    """Sends PreviousNotable, NextNotable and questions (play/commands.py)."""
 
     _esm = read_assets("js/dist/narration.js")
     _css = read_assets("views/narration/narration.css")
@@ -30,6 +31,7 @@ class NarrationLine(View):
             frame.run,
             narrated_position(frame),
             replaces_status(frame),
+            narration_span_ms(frame.view),
             frame.lab.notice,
             frame.lab.playing,
             frame.view.at_ms > 0,
@@ -37,7 +39,11 @@ class NarrationLine(View):
         )
 
     def view_state(self, frame: Frame) -> NarrationState:
-        narration = narration_of(frame) if replaces_status(frame) else Narration("")
+        narration = narration_of(frame)
+        # A refusal stays until the next notable event, unless the status matters more.
+        stays = narration.refusal is not None and narration_span_ms(frame.view) > 0
+        if not (stays or replaces_status(frame)):
+            narration = Narration("")
         # The notice (the lab's latest error message) may already show the same sentence.
         is_in_notice = narration.text.rstrip(".…") in frame.lab.notice
         return {
@@ -45,6 +51,8 @@ class NarrationLine(View):
             "servers": list(narration.servers),
             "message": narration.message,
             "entry": narration.entry,
+            "refusal": narration.refusal,
+            "differs": narration.differs,
             "playing": frame.lab.playing,
             "has_previous": frame.view.at_ms > 0,
             "has_next": has_next_event(frame),
@@ -111,7 +119,9 @@ def narrated_violation(frame: Frame, position: int) -> ViolationReport | None:
 
 def _violation_narration(report: ViolationReport) -> Narration:
     return Narration(
-        clip(violation_text(report.violation), MAX_LENGTH), tuple(report.violation.servers)
+        clip(violation_text(report.violation), MAX_LENGTH),
+        tuple(report.violation.servers),
+        differs=isinstance(report.violation, RuleDifference),
     )
 
 

@@ -10,12 +10,16 @@ class NarrationState(TypedDict):
         text: The sentence. If it is "", the status is shown instead.
         message: The id of the message that it is about, or 0.
         entry: An index in the log of `servers[0]`, 0 for none.
+        refusal: The position in the trace of the refusal that it is about, or None.
+        differs: Whether it says that a user's rule differs from Raft's.
     """
 
     text: str
     servers: list[str]
     message: int
     entry: int
+    refusal: int | None
+    differs: bool
     playing: bool
     has_previous: bool
     has_next: bool

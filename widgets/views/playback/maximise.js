@@ -41,10 +41,10 @@ export class MaximiseButton {
     if (!this.lab?.matches(":popover-open")) requestAnimationFrame(() => this.restore());
   });
 
-  /** Escape closes an open menu first. @param {KeyboardEvent} event */
+  /** Escape closes an open menu or answer first. @param {KeyboardEvent} event */
   onKey = (event) => {
     if (event.key !== "Escape" || event.defaultPrevented) return;
-    if (this.lab?.querySelector(":popover-open")) return;
+    if (this.lab?.querySelector(":popover-open, [data-why]")) return;
     this.restore();
     viewOf(this.node).focus({ preventScroll: true });
   };

@@ -2,6 +2,8 @@
 
 export const STATUS = {
   whyNoLeader: "Why does no server lead with a majority?",
+  noLeader: "Why no leader?",
+  noMajority: "Why no majority?",
   toNow: "Back to now",
   fullSpeed: "Full speed",
   slowMotion:

@@ -25,6 +25,7 @@ from widgets.views.narration.sentences import (
     elections,
     faults,
     opaque,
+    refusals,
     replication,
 )
 from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
@@ -57,6 +58,7 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
     (events.ConfigurationChanged, replication.configuration_used),
     (events.VoteDenied, elections.vote_refused),
     (events.AppendRefused, replication.append_refused),
+    (events.MessageSent, refusals.refused_by_rule),
     (events.RoleChanged, elections.election_started),
     (events.PreVoteStarted, elections.pre_vote_started),
     (events.PreVoteWithdrawn, elections.pre_vote_withdrawn),
@@ -189,7 +191,9 @@ def _narrate_moment(moment: Moment) -> Narration | None:
         for place in reversed(range(len(moment.events))):
             event = moment.events[place]
             if type(event) is kind:
-                narration = sentence_of(event, EventContext(moment, place))
+                context = EventContext(moment, place)
+                narration = sentence_of(event, context)
                 if narration is not None:
+                    narration = replace(narration, refusal=refusals.position_of(event, context))
                     return _with_other_roles(narration, event, moment)
     return None

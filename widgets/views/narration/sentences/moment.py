@@ -35,12 +35,16 @@ class Narration(Struct, frozen=True):
         servers: The servers and clients that the text is about.
         message: The id of the message that the text is about, or 0.
         entry: The index of the entry that the text is about, in the log of `servers[0]`; or 0.
+        refusal: The position in the trace of the refusal that the text is about, or None.
+        differs: Whether the text says that a user's rule differs from Raft's.
     """
 
     text: str
     servers: tuple[Address, ...] = ()
     message: int = 0
     entry: Index = 0
+    refusal: int | None = None
+    differs: bool = False
 
 
 class Moment:

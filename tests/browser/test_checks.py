@@ -181,8 +181,6 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     for place in (".rl-lab-ring", ".rl-lab-logs"):
         box = notebook.locator(place).bounding_box()
         assert answer(notebook).bounding_box()["x"] >= box["x"] + box["width"] - 1
-    button(notebook, "back").click()
-    expect(answer(notebook)).to_be_visible()
     notebook.keyboard.press("Escape")
     expect(answer(notebook)).to_have_count(0)
 
@@ -199,6 +197,8 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     expect(answer(notebook)).to_contain_text(
         "S1, S2 and S3 have crashed. The remaining 2 of 5 are not a majority.", timeout=LIMIT_MS
     )
+    button(notebook, "back").click()  # The answer stays open, and follows the step.
+    expect(answer(notebook)).to_contain_text("cut off", timeout=LIMIT_MS)
 
 
 def test_why_beside_a_rule_that_differs_is_about_that_rule(notebook: Page):

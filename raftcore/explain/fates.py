@@ -232,11 +232,12 @@ def _safe_texts(view: ClusterView, holder: ServerView, index: Index, fate: Fate)
     if fate is Fate.COMMITTED:
         caveat = "though commitIndex was lost in a crash"
     else:
+        opening += " (it can't be lost)"
         caveat = "though no server knows that yet"
     return [
         f"{opening}, {caveat}. Only a server with this entry can win (§5.4.1).",
         f"{opening}, {caveat}.",
-        f"{opening}: only a server that has it can win.",
+        f"Entry {index} is {fate}: it can't be lost.",
     ]
 
 

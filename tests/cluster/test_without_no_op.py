@@ -182,6 +182,6 @@ def test_a_question_about_votes_says_how_to_choose_the_candidate():
 @pytest.mark.parametrize("fates", [True, False])
 def test_a_picture_can_leave_out_the_answers(fate: str, *, fates: bool):
     figure = figures.log_grid(by_hand(FIGURE_7), fates=fates)
-    (borders,) = figure.select_traces({"name": fate})
     texts = str([(trace.text, trace.hovertext) for trace in figure.data])
+    (borders,) = figure.select_traces({"name": "will be overwritten"})
     assert (bool(borders.x), fate in texts) == (fates, fates)

@@ -3,6 +3,7 @@ readable.
 """
 
 from itertools import combinations, pairwise, product
+from math import atan2, degrees
 
 import pytest
 
@@ -66,6 +67,16 @@ def test_ordinary_text_on_each_tint_has_enough_contrast(background, ink):
 def test_the_tints_of_the_first_six_terms_differ(background):
     tints = [tint(colour, background) for colour in TERMS[:6]]
     assert [pair for pair in combinations(tints, 2) if distance(*pair) < MIN_DISTANCE / 4] == []
+
+
+def hue(colour: str) -> float:
+    _, a, b = lab(colour)
+    return degrees(atan2(b, a))
+
+
+def test_no_term_has_a_hue_between_pink_and_orange():
+    """Red marks the entries that will be overwritten. Its hue is about 35 degrees."""
+    assert [colour for colour in TERMS if -35 < hue(colour) < 70] == []
 
 
 def test_each_term_is_visible_in_the_dark_theme():

@@ -36,17 +36,17 @@ def log_grid(
 
     A cell has the colour of its term. It is filled if the server knows that the entry is committed,
     and pale and dashed if not. A bar marks the commit index. A leader has an L, which is hollow if
-    it can't commit.
+    it can't commit. The band below the indexes says what is committed, and what the leader still
+    needs. A dot marks a copy that it counts, and a star an entry that is not synced.
 
     An entry that is lost or will be overwritten has a red border, and its command is struck
-    through, as is one that was skipped as a repeat. An entry that is safe, although no running
-    server knows it to be committed, has a thick border.
+    through, as is one that was skipped as a repeat.
 
     Args:
         run: A cluster or a recording.
         at_ms: The moment, in simulated milliseconds. By default, the end of the run.
         indexes: The indexes to show, such as `range(20, 31)`. By default, the newest that fit.
-        fates: Whether to mark the entries that are safe or will be overwritten. Pass False for the
+        fates: Whether to say what will become of entries, and what they need. Pass False for the
             picture of an exam problem. This option is provisional.
 
     Raises:

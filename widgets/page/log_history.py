@@ -18,7 +18,7 @@ NO_LINK = -1
 LONGEST_IN_CELLS = 60
 """The most entries whose commands could fit in a page's cells.
 
-Only a log this short gets counts of copies, and the sentence on what will become of its entries.
+Only a log this short gets the sentence on what will become of its entries.
 """
 
 

@@ -60,7 +60,6 @@ OUTLINES = {
     "uncommitted": Outline("soft", 1, is_dashed=True),
     "will be overwritten": Outline("bad", 1.5, is_dashed=True),
     "lost": Outline("bad", 1.5),
-    "safe": Outline("soft", 1.8),
     "skipped": Outline("soft", 1),
 }
 

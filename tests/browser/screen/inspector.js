@@ -276,7 +276,9 @@ function readLogCell(box, heads) {
   if (box.matches(".rl-conflict")) return { columns, conflict: box.textContent };
   if (box.dataset.end) return { columns, end: box.textContent };
   const [term = "", start = "", end = ""] = [...box.childNodes].map((part) => part.textContent);
-  return { columns, term, command: start + end, isUncommitted: box.matches(".rl-open") };
+  const isUnsynced = "unsynced" in box.parentElement.dataset;
+  const isUncommitted = box.matches(".rl-open");
+  return { columns, term, command: start + end, isUncommitted, isUnsynced };
 }
 
 function readLogLine(line) {

@@ -150,6 +150,8 @@ def _cell(cell: Reading, server: ServerView, *, has_list: bool) -> Iterator[str]
         yield f"log: entry {index} of {server.id} shows term {cell['term']}, not {entry.term}"
     if cell["isUncommitted"] != (index > max(server.commit_index, server.lost_commit_index)):
         yield f"commit: entry {index} of {server.id} has the wrong outline"
+    if server.reports_log and cell["isUnsynced"] != (index > server.synced_index):
+        yield f"log: entry {index} of {server.id} has the wrong star"
     command = entry.command
     if has_list and cell["command"]:
         key = command.key if isinstance(command, KeyCommand) else getattr(command, "name", "")

@@ -283,14 +283,14 @@ def test_the_log_grid_marks_the_entries_that_will_be_lost():
     assert texts(figure) == Mentions("will be overwritten")
 
 
-def test_the_log_grid_marks_a_safe_entry_only_once_its_leader_has_crashed():
+def test_the_log_grid_calls_an_entry_safe_only_once_its_leader_has_crashed():
     cluster = Cluster(size=3, seed=1)
     cluster.client("C1").set("city", "Berlin")
-    assert not trace(log_grid(cluster), "safe").y
+    assert "safe" not in str(trace(log_grid(cluster), "boxes").hovertext)
     cluster.crash(cluster.leader)
     figure = log_grid(cluster)
-    assert outlined(figure, "safe") >= 3
-    assert texts(figure) == Mentions("thick … safe")
+    assert sum("safe" in text for text in trace(figure, "boxes").hovertext) >= 3
+    assert texts(figure) == Mentions("committed")
 
 
 def test_the_log_grid_strikes_out_a_command_that_was_skipped():

@@ -24,6 +24,7 @@ from widgets.play.frame import Frame
 from widgets.play.frame_source import without_fates
 from widgets.view_data.log_search import holds
 from widgets.view_data.shapes import Box, Picture, Space, Text
+from widgets.views.log.commit_band import commit_band
 from widgets.views.log.log_lines import log_lines, with_retries
 from widgets.views.log.log_picture import FAINT_PERCENT, LogPictureLayout
 from widgets.views.log.logs import extent
@@ -116,6 +117,7 @@ def check_legible(picture: Picture, space: Space) -> None:
 
 def check_rows(layout: LogPictureLayout, view: ClusterView) -> None:
     picture = layout.picture
+    band = commit_band(view)
     columns = {}
     for server in view.servers.values():
         log = server.log
@@ -127,6 +129,10 @@ def check_rows(layout: LogPictureLayout, view: ClusterView) -> None:
         for index, cell in zip(held, cells, strict=True):
             assert columns.setdefault(index, cell.left) == cell.left
             inside = written([text for text in picture.texts if overlap(bounds(text), cell)])
+            assert inside.endswith("*") == (index > server.synced_index)
+            inside = inside.removesuffix("*")
+            dots = [it for it in picture.discs if overlap(Box(it.x, it.y, 1, 1, "none"), cell)]
+            assert len(dots) == (index == band["deciding"] and server.id in band["counted"])
             term = log[index].term
             command = log[index].command
             if not layout.has_commands:

@@ -12,7 +12,6 @@ from functools import partial
 from itertools import accumulate
 from math import ceil
 
-from raftcore.explain.fates import Fate
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.messages import Entry
@@ -31,12 +30,13 @@ from widgets.view_data.shapes import (
     Space,
     Text,
 )
+from widgets.views.log.commit_band import commit_band
 from widgets.views.log.constants import (
     APPLIED_BAR,
     COLUMNS_AHEAD,
     COMMIT_BAR,
     CONTINUATION,
-    DASH_LEGEND,
+    DOT_LEGEND,
     DOWN,
     EMPTY_LOG,
     HALTED,
@@ -46,12 +46,14 @@ from widgets.views.log.constants import (
     LOSS_FROM,
     SAVED_DASH_LEGEND,
     SAVED_TITLE,
+    SHORT_DASH_LEGEND,
     SHORT_VALUE,
     SKIPPED_NOTE,
     SNAPSHOT,
     SNAPSHOT_END,
     STRUCK_FATES,
     TITLE,
+    UNSYNCED_LEGEND,
 )
 from widgets.views.log.log_lines import (
     LogLine,
@@ -82,6 +84,8 @@ from widgets.views.log.picture_list import (
 )
 
 BAR_PX = 3
+DOT_RADIUS_PX = 2.5
+STAR_PX = 11
 NARROWEST_CELL_EM = 1.8
 CORNER_SCALE = 0.85
 """The size of the term in a cell's corner, relative to other text."""
@@ -90,13 +94,12 @@ FAINT_PERCENT = 12
 LONGEST_HOVER = 100
 
 DASH_LEGENDS = {
-    LogSource.REPORTED: DASH_LEGEND,
+    LogSource.REPORTED: SHORT_DASH_LEGEND,
     LogSource.SAVED: SAVED_DASH_LEGEND,
 }
 OUTLINE_LEGENDS = {
     "will be overwritten": "red: will be overwritten",
     "lost": "red: lost",
-    "safe": "thick border: safe",
     "skipped": f"thin border: {SKIPPED_NOTE}",
 }
 """The legend for each outline other than the dashes of an uncommitted entry."""
@@ -129,6 +132,7 @@ class LogPictureLayout:
         self._newest_index = newest_index(view)
         self._is_figure = is_figure(view)
         self._source = log_source(view)
+        self._band = commit_band(view)
         self._bar_name = COMMIT_BAR if self._source is LogSource.REPORTED else APPLIED_BAR
         servers = view.servers.values()
         self._latest_term = max(max(server.current_term, server.log.end[0]) for server in servers)
@@ -141,7 +145,7 @@ class LogPictureLayout:
         """The columns that show only terms, to leave room for the commands of the others."""
         self._choose_columns()
         self._hovers = [_hover(line) for line in self._lines]
-        self._row_px = round(2.5 * space.text_px) if self.has_commands else space.line_px + 1
+        self._row_px = round(2.35 * space.text_px) if self.has_commands else space.line_px + 1
         self.command_list = PictureList([], space, VALUE_LINES)
         self.picture = self._draw()
 
@@ -249,6 +253,9 @@ class LogPictureLayout:
         space = self._space
         shapes: list[Shape] = [*self._headings()]
         top: float = space.line_px
+        if self._source is LogSource.REPORTED:
+            shapes += self._band_shapes(top)
+            top += space.line_px - 2
         for server in self._view.servers.values():
             shapes += self._name_shapes(server, top + self._row_px / 2)
             shapes += self._row_shapes(server, top)
@@ -279,6 +286,22 @@ class LogPictureLayout:
             x = (self._edge_after(index - 1) + self._edge_after(index)) / 2
             if index % step == 0 and x + label_px / 2 <= space.width_px:
                 yield Text(x, y, space.text_px, str(index), colour="soft", anchor="middle")
+
+    def _band_shapes(self, top: float) -> Iterator[Shape]:
+        space = self._space
+        for span in self._band["spans"]:
+            left = self._edge_after(span["first"] - 1) + 1
+            right = self._edge_after(span["last"]) - 1
+            if right <= left:
+                continue
+            fill = "shade" if span["is_committed"] else "none"
+            yield Box(left, top, right - left, space.line_px - 3, fill, hover=span["wordings"][0])
+            if not span["is_committed"]:
+                yield Box(left, top + space.line_px - 4, right - left, 1, "soft")
+                if span is self._band["spans"][-1]:
+                    right = self._right
+            if label := self._first_fitting_label([*span["wordings"], ""], right - left - 2):
+                yield Text(left + 2, top + space.line_px / 2 - 2, space.text_px, label)
 
     def _notes(self, listed_lines: list[LogLine], legend: str, top: float) -> list[Text]:
         omissions = " ".join([self._omission_note(listed_lines), *self._conflict_notes()])
@@ -322,9 +345,11 @@ class LogPictureLayout:
             return ""
         outlines = {shape.outline for shape in shapes if isinstance(shape, Box)}
         parts = ["Number: term", f"bar: {self._bar_name}"]
-        # The dashes are always explained, so that the height does not change with each entry.
+        # Passing marks are always explained, so that the height does not change with each entry.
         if self._source in DASH_LEGENDS:
             parts.append(DASH_LEGENDS[self._source])
+        if self._source is LogSource.REPORTED:
+            parts += [DOT_LEGEND, UNSYNCED_LEGEND]
         parts += [legend for outline, legend in OUTLINE_LEGENDS.items() if outline in outlines]
         if any(lacks_majority(self._view, leader) for leader in self._view.leaders):
             parts.append(HOLLOW_LEGEND)
@@ -378,6 +403,7 @@ class LogPictureLayout:
                 box = self._cell_box(server, line, top, hover)
                 yield box
                 yield from self._cell_contents(line, box)
+                yield from self._corner_marks(server, line.index, box)
         yield from self._texts_after_log(server, top + self._row_px / 2)
         # A bar right after a snapshot that ends earlier would seem to mark that snapshot's end.
         has_bar_at_edge = snapshot_reaches_columns or not snapshot_px
@@ -426,6 +452,15 @@ class LogPictureLayout:
         outline = _outline(server, line)
         fill = term_tint(line.entry.term, FAINT_PERCENT) if outline else term_tint(line.entry.term)
         return Box(left, top + 1, width, self._row_px - 2, fill, outline, f"{server.id}, {hover}")
+
+    def _corner_marks(self, server: ServerView, index: Index, box: Box) -> Iterator[Shape]:
+        """A dot if the leader counts this copy, or a star if it is not synced."""
+        right = box.left + box.width
+        if index == self._band["deciding"] and server.id in self._band["counted"]:
+            yield Disc(right - 2, box.top + 2, DOT_RADIUS_PX, "ink", is_filled=True)
+        elif self._source is LogSource.REPORTED and index > server.synced_index:
+            yield Box(right - 3, box.top - 1, 5, 7, "paper")  # This hides the border behind it.
+            yield Text(right - 0.4, box.top + STAR_PX / 2 - 1, STAR_PX, "*", anchor="middle")
 
     def _cell_contents(self, line: LogLine, box: Box) -> Iterator[Shape]:
         size = self._space.text_px
@@ -489,7 +524,7 @@ def _indexes_text(indexes: range) -> str:
 
 def _outline(server: ServerView, line: LogLine) -> str:
     """The border of a cell; none if it is simply committed. A crashed server is shown as it was."""
-    if line.fate and line.fate is not Fate.OPEN:
+    if line.fate in STRUCK_FATES:
         return line.fate.value
     return "uncommitted" if line.index > server.known_committed else ""
 

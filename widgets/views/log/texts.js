@@ -7,6 +7,7 @@ import {
   COMMIT_BAR,
   CONTINUATION,
   DASH_LEGEND,
+  DOT_LEGEND,
   EMPTY_LOG,
   HOLLOW_LEGEND,
   LOG_END,
@@ -21,10 +22,12 @@ import {
   SAVED_TITLE,
   SEVERAL_NO_OPS,
   SEVERAL_UNLISTED,
+  SHORT_DASH_LEGEND,
   SKIPPED_NOTE,
   SNAPSHOT,
   SNAPSHOT_END,
   TITLE,
+  UNSYNCED_LEGEND,
 } from "./constants.js";
 
 /** @import { PlacedEntry, Retry } from "./retries.js" */
@@ -41,18 +44,21 @@ const LOG_SHAPES = [
 export const LOG = {
   title: TITLE,
   legends: [
-    `colour and number: term · ▌${COMMIT_BAR} · ${DASH_LEGEND}`,
-    `number: term · ▌${COMMIT_BAR} · dashed: beyond it`,
-    `number: term · ▌${COMMIT_BAR}`,
-    `▌${COMMIT_BAR}`,
+    `number: term · bar: ${COMMIT_BAR} · ${DASH_LEGEND} · ${DOT_LEGEND} · ${UNSYNCED_LEGEND}`,
+    `number: term · bar: ${COMMIT_BAR} · ${SHORT_DASH_LEGEND} · ${DOT_LEGEND} · ${UNSYNCED_LEGEND}`,
+    `number: term · bar: ${COMMIT_BAR} · ${DOT_LEGEND} · ${UNSYNCED_LEGEND}`,
+    `number: term · bar: ${COMMIT_BAR}`,
+    "number: term",
   ],
   explanation: [
     LOG_SHAPES,
     "The bar: the server's commit index.",
     "Dashed: the server does not know the entry to be committed.",
     "Red: the entry will be overwritten, is lost, or is part of a violation.",
-    "Thick border: the entry is safe, although no running server knows it to be committed.",
-    "A count such as 3/5: how many of the voters have the entry.",
+    "A star: the server has not synced the entry to its disk.",
+    "The band below the indexes: what is committed, and what the latest leader still needs.",
+    "Needs 2, or +2: two more voters must confirm the entry.",
+    "A dot: the leader counts this copy of the next entry to commit, since it is confirmed.",
   ].join("\n"),
   keyLegend: "number: term",
   legend: "How to read the logs",
@@ -97,10 +103,12 @@ export const LOG = {
   /** @param {number} index @param {string} text @param {string[]} holders */
   line: (index, text, holders) => `${index}: ${text} (on ${holders.join(" ")})`,
   empty: "The logs are still empty.",
-  /** @param {CopiesState} copies */
-  copies: ({ index, term, count, voters }) =>
-    `Entry ${index} of term ${term} is on ` +
-    (count === 1 && voters === 1 ? "the only voter." : `${count} of ${voters} voting servers.`),
+  /** @param {BandSpan} span */
+  bandSpan: ({ first, last, wordings }) =>
+    `${first === last ? `Entry ${first}` : `Entries ${first} to ${last}`}: ${wordings[0]}`,
+  /** @param {BandSpan} span @param {string} wording */
+  bandHint: ({ first, last }, wording) =>
+    `${first === last ? first : `${first}–${last}`}: ${wording} ▸`,
   follow: "Newest",
   /** @param {string} leader */
   progress: (leader) => (leader ? `matchIndex and nextIndex of ${leader}` : "There is no leader."),
@@ -109,7 +117,7 @@ export const LOG = {
 /** The texts for logs if the servers do not report them. */
 export const APPLIED = {
   title: "Applied",
-  legends: [`▌${APPLIED_BAR} · this Raft does not show its log`, `▌${APPLIED_BAR}`],
+  legends: [`bar: ${APPLIED_BAR} · this Raft does not show its log`, `bar: ${APPLIED_BAR}`],
   explanation: `${LOG_SHAPES}\nThe bar: the last entry applied. This Raft does not show its log.`,
   empty: "No server has applied an entry.",
 };
@@ -118,9 +126,9 @@ export const APPLIED = {
 export const SAVED_LOG = {
   title: SAVED_TITLE,
   legends: [
-    `colour and number: term · ▌${APPLIED_BAR} · ${SAVED_DASH_LEGEND}`,
-    `▌${APPLIED_BAR} · ${SAVED_DASH_LEGEND}`,
-    `▌${APPLIED_BAR}`,
+    `colour and number: term · bar: ${APPLIED_BAR} · ${SAVED_DASH_LEGEND}`,
+    `bar: ${APPLIED_BAR} · ${SAVED_DASH_LEGEND}`,
+    `bar: ${APPLIED_BAR}`,
   ],
   explanation: `${LOG_SHAPES}\nThe bar: the last entry applied. Dashed: saved, but not applied.`,
   empty: "The saved logs are still empty.",
@@ -129,7 +137,8 @@ export const SAVED_LOG = {
 export const ENTRY = {
   committed: "committed",
   uncommitted: NOT_KNOWN_COMMITTED,
-  unsynced: `${NOT_KNOWN_COMMITTED}, not synced`,
+  unsynced: "not synced",
+  counted: "counted by the leader",
   mayBeLost: "not synced: it may be lost in a power failure",
   ifKept: " otherwise",
   /**

@@ -41,6 +41,8 @@ export const HELP = {
   shapes: [
     { label: "colour", about: "the term, the same everywhere" },
     { label: "dashed", about: "log entry: not known to be committed" },
+    { label: "●", about: "log entry: the leader counts this copy" },
+    { label: "*", about: "log entry: not synced" },
     { label: "▬", about: "on the scrubber: a term, pale while no leader has a majority" },
     { label: "▼", about: "on the scrubber: a fault" },
     { label: "◆", about: "on the scrubber: an invariant is violated" },

@@ -1,0 +1,153 @@
+"""The band below the indexes, which says how far the cluster is with committing each entry.
+
+A cell shows only what its own server knows. The band shows what any server has committed, and what
+the latest leader still needs for its other entries (§5.3, §5.4.2). A voter has confirmed an entry
+once the leader's matchIndex for it has reached the entry. The leader confirms its own by syncing.
+"""
+
+from bisect import bisect_left
+from collections.abc import Iterator
+from itertools import pairwise
+
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.quorum import is_quorum
+from widgets.text.quorums import quorums
+from widgets.view_data.log_search import first_conflict
+from widgets.views.log.logs import extent
+from widgets.views.log.state import BandSpan, BandState
+
+COMMIT_RULES = ("advance_commit_index", "handle_append_entries_reply", "is_quorum")
+
+
+def commit_band(view: ClusterView) -> BandState:
+    """The band of this moment. It is empty if the servers do not report their logs."""
+    band = BandState(spans=[], deciding=0, counted=[])
+    if not view.reports_logs:
+        return band
+    end = extent(view).stop - 1
+    committed = min(max(view.highest_commit, view.commit_record.log.last_index), end)
+    spans = list(_committed_spans(view, committed))
+    if leader := view.latest_leader:
+        first = max(committed, leader.commit_index, leader.log.base_index) + 1
+        band = _leaders_band(view, leader, range(first, leader.log.last_index + 1))
+    else:
+        spans.append(_span(committed + 1, end, "no leader to commit", "no leader", "–"))
+    band["spans"] = [span for span in spans + band["spans"] if span["first"] <= span["last"]]
+    return band
+
+
+def _span(first: Index, last: Index, *wordings: str, is_committed: bool = False) -> BandSpan:
+    return BandSpan(first=first, last=last, is_committed=is_committed, wordings=list(wordings))
+
+
+def _committed_spans(view: ClusterView, committed: Index) -> Iterator[BandSpan]:
+    """Where logs conflict and no fate marks the losing entries, name a log that is meant."""
+    last_agreed = committed
+    name = ""
+    if view.entry_history is None:
+        holder = _holder(view, committed)
+        reference = holder.log.uncompacted()
+        conflicts = [first_conflict(server.log, reference) for server in view.servers.values()]
+        last_agreed = min([committed, *(index - 1 for index in conflicts if index)])
+        name = holder.id
+    yield _span(1, last_agreed, "committed", "✓", is_committed=True)
+    wordings = [f"committed as in {name}'s log", f"✓ as in {name}", f"✓ {name}", "≠"]
+    yield _span(last_agreed + 1, committed, *wordings, is_committed=True)
+
+
+def _holder(view: ClusterView, committed: Index) -> ServerView:
+    """A server with the committed entries; if possible, the latest leader."""
+    leader = view.latest_leader
+
+    def rank(server: ServerView) -> tuple[Index, Index, bool]:
+        shared_index = view.commit_record.shared_index(server.log)
+        return shared_index, min(server.known_committed, committed), server is leader
+
+    return max(view.servers.values(), key=rank)
+
+
+def _leaders_band(view: ClusterView, leader: ServerView, indexes: range) -> BandState:
+    """The part of the band above the leader's uncommitted entries, which are at `indexes`."""
+    if not indexes:
+        return BandState(spans=[], deciding=0, counted=[])
+    confirmed = _confirmed_indexes(leader)
+    if confirmed is None or not _may_explain(view):
+        wordings = [f"not committed by {leader.id}", "pending", "…"]
+        spans = [_span(indexes[0], indexes[-1], *wordings)]
+    elif _is_outdated(view, leader):
+        wordings = [f"{leader.id}'s term is over", "term is over", "over", "–"]
+        spans = [_span(indexes[0], indexes[-1], *wordings)]
+    else:
+        old_count = bisect_left(indexes, leader.current_term, key=leader.log.term_at)
+        wordings = ["old term: copies don't count", "old term: waits", "old term", "old"]
+        spans = [_span(indexes.start, indexes.start + old_count - 1, *wordings)]
+        indexes = indexes[old_count:]
+        spans += _needs_spans(leader, confirmed, indexes)
+    if confirmed is None or not indexes:
+        return BandState(spans=spans, deciding=0, counted=[])
+    return BandState(spans=spans, deciding=indexes[0], counted=_counted(confirmed, indexes[0]))
+
+
+def _may_explain(view: ClusterView) -> bool:
+    """Whether the leader is known to commit as in Figure 2, and no prediction hides the fates."""
+    if view.replaced_rules and not view.has_nodes:
+        return view.uses(*COMMIT_RULES)
+    return view.entry_history is not None
+
+
+def _is_outdated(view: ClusterView, leader: ServerView) -> bool:
+    """Whether so many voters are in later terms that the others are not a quorum."""
+    later_names = {
+        server.id for server in view.servers.values() if server.current_term > leader.current_term
+    }
+    return not is_quorum(leader.configuration, set(leader.configuration.all_voters) - later_names)
+
+
+def _confirmed_indexes(leader: ServerView) -> dict[ServerId, Index] | None:
+    """How far each voter has confirmed the leader's log; None if its Raft does not report that."""
+    if leader.node and not leader.progress:
+        return None
+    indexes = {name: progress.match_index for name, progress in leader.progress.items()}
+    indexes[leader.id] = leader.synced_index
+    return {name: indexes.get(name, 0) for name in leader.configuration.all_voters}
+
+
+def _counted(confirmed: dict[ServerId, Index], index: Index) -> list[ServerId]:
+    return [name for name, last_index in confirmed.items() if last_index >= index]
+
+
+def _needs_spans(
+    leader: ServerView, confirmed: dict[ServerId, Index], indexes: range
+) -> list[BandSpan]:
+    """A span for each number of missing confirmations."""
+    bounds = {index + 1 for index in confirmed.values() if index in indexes}
+    spans: list[BandSpan] = []
+    for start, stop in pairwise(sorted({indexes.start, *bounds, indexes.stop})):
+        groups = quorums(leader.configuration, _counted(confirmed, start))
+        needs = [max(0, group.majority - len(group.counted_voters)) for group in groups]
+        wordings = _needs_wordings(needs)
+        if spans and spans[-1]["wordings"] == wordings:
+            spans[-1]["last"] = stop - 1
+        else:
+            spans.append(_span(start, stop - 1, *wordings))
+    return spans
+
+
+def _needs_wordings(needs: list[int]) -> list[str]:
+    """How many confirmations each group of voters lacks. A joint configuration has two (§6).
+
+    >>> _needs_wordings([1])[0], _needs_wordings([0, 2])[0]
+    ('needs 1 more confirmation', 'needs 2 more of the new voters')
+    """
+    if not any(needs):
+        return ["confirmed, not yet committed", "pending", "…"]
+    if len(needs) == 1:
+        (count,) = needs
+        noun = "confirmation" if count == 1 else "confirmations"
+        return [f"needs {count} more {noun}", f"needs {count} more", f"needs {count}", f"+{count}"]
+    lacking = [(count, age) for count, age in zip(needs, ("old", "new"), strict=True) if count]
+    sentence = " and ".join(f"{count} more of the {age}" for count, age in lacking)
+    brief = ", ".join(f"{count} {age}" for count, age in lacking)
+    counts = "+".join(str(count) for count, _ in lacking)
+    return [f"needs {sentence} voters", f"needs {brief}", f"needs {counts}", f"+{counts}", "…"]

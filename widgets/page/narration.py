@@ -7,7 +7,7 @@ from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.thinning import thinned
-from widgets.views.narration.narration import narration_of, narration_span_ms
+from widgets.views.narration.narration import narration_of, narration_span_ms, stays_until_next
 from widgets.views.narration.sentences import beginning
 
 MAX_SENTENCES = 1_000
@@ -31,11 +31,10 @@ def narrations_of(
     initial_view = run.trace.view_at(0)
     sentences = []
     for view, narration in [(initial_view, beginning(initial_view)), *narrations]:
-        span_ms = narration_span_ms(view)
-        stays = narration.refusal is not None and span_ms > 0
+        stays = stays_until_next(narration, view)
         sentence = {
             "at_ms": view.at_ms,
-            "until_ms": run.view.at_ms if stays else view.at_ms + span_ms,
+            "until_ms": run.view.at_ms if stays else view.at_ms + narration_span_ms(view),
             "text": narration.text,
             "servers": list(narration.servers),
             "entry": narration.entry,

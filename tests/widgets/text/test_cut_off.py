@@ -52,6 +52,17 @@ def test_in_the_status_line(seed: int):
         check_claim(cluster, names_in(own_subjects), rest)
 
 
+@pytest.mark.parametrize("seed", range(6))
+def test_a_server_that_still_hears_another_is_not_cut_off_from_all(seed: int):
+    cluster = Cluster(size=3, seed=seed)
+    cluster.client().set("x", 1)
+    leader = cluster.leader
+    name, other = Random(seed).sample(cluster.followers, 2)
+    cluster.cut(leader, name)
+    cluster.set_link(name, other, up=False)
+    assert f"{name} is cut off from {leader}" in cluster_status(cluster.view).text
+
+
 @pytest.mark.parametrize("seed", range(40))
 def test_in_the_lanes_of_the_plot(seed: int):
     cluster = with_random_cuts(seed)

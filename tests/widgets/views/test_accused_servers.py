@@ -10,7 +10,7 @@ from widgets.play.frame import Frame, LabState
 from widgets.play.run_checker import RunChecker
 from widgets.text.error_text import violation_text
 from widgets.views.log.log_grid import LogGrid
-from widgets.views.narration.narration import narration_of
+from widgets.views.narration.narration import NarrationLine, narration_of
 from widgets.views.ring.ring import Ring
 
 
@@ -59,3 +59,17 @@ def test_after_a_step_to_a_violation():
     frame = paused_at(cluster, violation.at_ms)
     assert violation.property in narration_of(frame).text
     assert set(Ring().view_state(frame)["violated"]) == set(violation.servers)
+
+
+@pytest.mark.parametrize("make_cluster", [two_leaders, late_entries])
+def test_once_no_sentence_states_a_violation_the_servers_of_all_are_marked(make_cluster):
+    cluster = make_cluster()
+    cluster.run_for(500)
+    violations = cluster.violations
+    cluster.run_for(200)
+    for violation in violations:
+        step = paused_at(cluster, violation.at_ms)
+        later = paused_at(cluster, violation.at_ms + 200)
+        frame = replace(later, lab=LabState(playing=True), paused_position=step.position)
+        assert not NarrationLine().view_state(frame)["text"]
+        assert set(LogGrid().view_state(frame)["violated"]) == frame.check_report.servers

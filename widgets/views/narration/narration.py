@@ -40,9 +40,7 @@ class NarrationLine(View):
 
     def view_state(self, frame: Frame) -> NarrationState:
         narration = narration_of(frame)
-        # A refusal stays until the next notable event, unless the status matters more.
-        stays = narration.refusal is not None and narration_span_ms(frame.view) > 0
-        if not (stays or replaces_status(frame)):
+        if not (stays_until_next(narration, frame.view) or replaces_status(frame)):
             narration = Narration("")
         # The notice (the lab's latest error message) may already show the same sentence.
         is_in_notice = narration.text.rstrip(".…") in frame.lab.notice
@@ -66,6 +64,11 @@ def replaces_status(frame: Frame) -> bool:
     position = narrated_position(frame)
     age_ms = frame.view.at_ms - (frame.trace[position - 1].at_ms if position else 0.0)
     return age_ms <= narration_span_ms(frame.view)
+
+
+def stays_until_next(narration: Narration, view: ClusterView) -> bool:
+    """A refusal stays until the next notable event, unless the status matters more."""
+    return narration.refusal is not None and narration_span_ms(view) > 0
 
 
 def narration_span_ms(view: ClusterView) -> float:

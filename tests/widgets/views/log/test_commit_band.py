@@ -12,7 +12,8 @@ from helpers.screen_runs import two_leaders
 from helpers.seeds import seeds
 from solutions.plain_raft import PlainRaft
 
-from raftcore import Cluster, Rules
+from raftcore import FIGURE_2, Cluster, Config, Rules
+from raftcore.explain import why_not_committed
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Set
@@ -83,14 +84,23 @@ class Past:
         return {name for name in leader.configuration.all_voters if reached.get(name, 0) >= index}
 
 
+def has_followers_left(view: ClusterView) -> bool:
+    """Whether a majority of each group of voters would still accept the leader's term."""
+    leader = view.latest_leader
+    names = {it.id for it in view.servers.values() if it.current_term <= leader.current_term}
+    groups = leader.configuration.voter_groups
+    return all(2 * len(names & set(voters)) > len(voters) for voters in groups)
+
+
 def check_reason(view: ClusterView, past: Past, index: int, label: str) -> None:
     leader = view.latest_leader
     assert ("no leader" in label) == (leader is None)
     if "old term" in label:
         assert leader.log.term_at(index) < leader.current_term
     elif "is over" in label:
-        assert any(it.current_term > leader.current_term for it in view.servers.values())
+        assert not has_followers_left(view)
     elif "needs" in label:
+        assert has_followers_left(view)
         assert leader.log.term_at(index) == leader.current_term
         counted = past.counted(view, index)
         groups = leader.configuration.voter_groups
@@ -122,6 +132,41 @@ def test_the_band_agrees_with_the_trace(raft: str, seed: int):
         said.update(by_index.values())
     assert "committed" in said
     assert ("needs" in str(said)) == (raft in ("built-in", "wrong votes"))
+
+
+@pytest.mark.parametrize("seed", seeds(4, weekly=20))
+def test_a_term_is_over_only_once_a_majority_has_left_it(seed: int):
+    cluster = Cluster(size=5, seed=seed)
+    cluster.client().set("x", 1)
+    leader = cluster.leader
+    for name in cluster.server_ids:
+        cluster.isolate(name)
+    cluster.submit(Set("x", "2"), client="C2", through=leader)
+    past = Past()
+    said = set()
+    for _ in range(80):
+        cluster.run_for(5)
+        past.follow(cluster)
+        if label := labels(cluster.view).get(past.committed + 1):
+            check_reason(cluster.view, past, past.committed + 1, label)
+            said.add("is over" in label)
+    assert said == {True, False}
+
+
+@pytest.mark.parametrize("seed", seeds(4, weekly=20))
+def test_why_agrees_with_the_band_after_all_have_forgotten_a_commit(seed: int):
+    cluster = Cluster(size=3, seed=seed, config=(Config(), FIGURE_2)[seed % 2])
+    cluster.client().set("x", 1)
+    cluster.run_for(200)
+    index = cluster.view.highest_commit
+    for name in cluster.server_ids:
+        cluster.crash(name)
+        cluster.restart(name)
+    for _ in range(120):
+        cluster.run_for(5)
+        assert labels(cluster.view)[index] == "committed"
+        assert f"Entry {index} is committed" in why_not_committed(cluster.view, index)
+    assert cluster.leader
 
 
 def test_a_joint_configuration_needs_both_majorities():

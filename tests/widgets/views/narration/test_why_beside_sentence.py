@@ -67,6 +67,19 @@ def test_the_sentence_of_a_refusal_stays_until_the_next_notable_event(rules):
         assert NarrationLine().follow(Player.of(cluster)).state["text"] == Mentions("refuses … S1")
 
 
+@pytest.mark.parametrize("seed", range(4))
+def test_a_refusal_does_not_hide_that_there_is_no_quorum(seed: int):
+    logs = {**BEHIND, "S4": "1", "S5": "1"}
+    cluster = Cluster(seed=seed, logs=logs, config=FIGURE_2)
+    for name in ("S3", "S4", "S5"):
+        cluster.crash(name)
+    cluster.time_out("S1")
+    cluster.run_for(60)
+    assert cluster.view.servers["S1"].denied
+    with Lab(cluster, playing=False):
+        assert not NarrationLine().follow(Player.of(cluster)).state["text"]
+
+
 def test_a_rule_that_differs_is_explained_by_the_call_that_differs():
     cluster = Cluster(3, config=FIGURE_2).fork(reference=Rules())
     cluster.swap_rules(Rules(answer_request_vote=refuse_vote))

@@ -258,7 +258,7 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
         reasons = [
             f"{rival.id} lacks it, and could overwrite it {condition}",
             f"{rival.id} could overwrite it {condition}",
-            f"{rival.id} lacks it",
+            f"{rival.id} could overwrite it",
         ]
     return [*(f"{opening}: {reason}." for reason in reasons), f"{opening}."]
 

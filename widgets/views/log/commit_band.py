@@ -52,7 +52,7 @@ def _committed_spans(view: ClusterView, committed: Index) -> Iterator[BandSpan]:
         last_agreed = min([committed, *(index - 1 for index in conflicts if index)])
         name = holder.id
     yield _span(1, last_agreed, "committed", "✓", is_committed=True)
-    wordings = [f"committed as in {name}'s log", f"✓ as in {name}", f"✓ {name}", "≠"]
+    wordings = [f"committed as in {name}'s log", f"committed in {name}", f"✓ {name}", "≠"]
     yield _span(last_agreed + 1, committed, *wordings, is_committed=True)
 
 

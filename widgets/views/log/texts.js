@@ -47,6 +47,7 @@ export const LOG = {
     `number: term · bar: ${COMMIT_BAR} · ${DASH_LEGEND} · ${DOT_LEGEND} · ${UNSYNCED_LEGEND}`,
     `number: term · bar: ${COMMIT_BAR} · ${SHORT_DASH_LEGEND} · ${DOT_LEGEND} · ${UNSYNCED_LEGEND}`,
     `number: term · bar: ${COMMIT_BAR} · ${DOT_LEGEND} · ${UNSYNCED_LEGEND}`,
+    `number: term · bar: ${COMMIT_BAR} · ${DOT_LEGEND}`,
     `number: term · bar: ${COMMIT_BAR}`,
     "number: term",
   ],

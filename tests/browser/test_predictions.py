@@ -38,6 +38,19 @@ lab = Lab(Cluster(), playing=False).dock()
 FORGET_ANSWERS = 'from pathlib import Path\nPath("predictions.json").unlink(missing_ok=True)'
 
 
+def test_the_feedback_comes_into_view_and_each_question_names_its_options(notebook: Page):
+    texts = ["Who can win the election?", "Who knows at once when the next command is committed?"]
+    cells = [f"from widgets.course import predict\npredict({text!r}, seed=1)" for text in texts]
+    put(notebook, FORGET_ANSWERS, *cells)
+    for text in texts:
+        expect(notebook.get_by_role("group", name=text)).to_have_count(1, timeout=LIMIT_MS)
+    question = notebook.locator(".rl-prediction").last
+    answer = question.get_by_role("button", name="Answer")
+    answer.evaluate("button => button.scrollIntoView({ block: 'end' })")
+    answer.click()
+    expect(question.get_by_role("status")).to_be_in_viewport(ratio=0.98, timeout=LIMIT_MS)
+
+
 def test_a_student_predicts_learns_why_and_watches(notebook: Page):
     put(notebook, FORGET_ANSWERS, DOCKED)
     question = notebook.locator(".rl-prediction")

@@ -4,7 +4,7 @@ A student answers with a text, a number, or several texts, which `parse` checks.
 to explanations, which are shown to students who get them wrong.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import isfinite
 from typing import TypeAlias
 
@@ -114,16 +114,26 @@ class Several(Struct, frozen=True, kw_only=True):
         return set(_texts(given)) == set(self.right)
 
     def remark(self, given: GivenAnswer) -> str:
-        """Explains each option that was chosen wrongly, or is missing."""
-        wrong_options = set(_texts(given)) ^ set(self.right)
-        return " ".join(self.why[option] for option in self.options if option in wrong_options)
+        """Explains the options that were chosen wrongly, and then the missing ones."""
+        chosen_options = _texts(given)
+        extra_options = [option for option in chosen_options if option not in self.right]
+        missing_options = [option for option in self.right if option not in chosen_options]
+        return " ".join([*self._explain(extra_options), *self._explain(missing_options)])
+
+    def _explain(self, options: Iterable[str]) -> Iterator[str]:
+        """The sentences about these options. Of those that differ only in the option, just one."""
+        groups: dict[str, list[str]] = {}
+        for option in options:
+            groups.setdefault(self.why[option].replace(option, "", 1), []).append(option)
+        for first, *others in groups.values():
+            yield self.why[first]
+            if others:
+                yield f"The same holds for {join_with_and(others)}."
 
     @property
     def solution(self) -> str:
         """The correct answer as text."""
-        if not self.right:
-            return "none"
-        return join_with_and(option for option in self.options if option in self.right)
+        return _list_text([option for option in self.options if option in self.right])
 
 
 class Number(Struct, frozen=True, kw_only=True):
@@ -232,13 +242,13 @@ class Order(Struct, frozen=True, kw_only=True):
         """Explains the first item that is out of place."""
         for given_option, right_option in zip(_texts(given), self.right, strict=True):
             if given_option != right_option:
-                return self.why[right_option]
+                return f"You put “{given_option}” before “{right_option}”. {self.why[right_option]}"
         return ""
 
     @property
     def solution(self) -> str:
         """The correct answer as text."""
-        return "; ".join(f"{position}. {option}" for position, option in enumerate(self.right, 1))
+        return _order_text(self.right)
 
 
 def yes_or_no(is_yes: bool, *, reason: str, not_yes: str, not_no: str, facts: str = "") -> Choice:
@@ -257,9 +267,36 @@ def yes_or_no(is_yes: bool, *, reason: str, not_yes: str, not_no: str, facts: st
 Answer: TypeAlias = Choice | Several | Number | Order
 
 
-def correction(answer: Answer) -> str:
-    """The first sentences of the feedback on a wrong answer."""
-    return f"Not quite. Correct answer: {answer.solution}."
+def feedback(answer: Answer, given: GivenAnswer) -> list[str]:
+    """What a student is told about the given answer: a heading, and then paragraphs.
+
+    A remark may call the student's answer "that", so it comes before the correct answer.
+    """
+    if answer.is_right(given):
+        return ["Right.", answer.reason]
+    paragraphs = [
+        f"Not quite. Your answer: {_given_text(answer, given)}.",
+        answer.remark(given),
+        f"Correct answer: {answer.solution}.",
+        answer.reason,
+    ]
+    return [paragraph for paragraph in paragraphs if paragraph]
+
+
+def _given_text(answer: Answer, given: GivenAnswer) -> str:
+    if isinstance(given, str):
+        return given
+    if isinstance(given, tuple):
+        return _order_text(given) if isinstance(answer, Order) else _list_text(given)
+    return f"{given:,.10g}"
+
+
+def _list_text(options: Sequence[str]) -> str:
+    return join_with_and(options) if options else "none"
+
+
+def _order_text(options: Iterable[str]) -> str:
+    return "; ".join(f"{position}. {option}" for position, option in enumerate(options, 1))
 
 
 def _check_strings(options: Iterable[object]) -> None:

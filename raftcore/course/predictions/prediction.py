@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.predictions.answers import Answer, GivenAnswer, correction
+from raftcore.course.predictions.answers import Answer, GivenAnswer, feedback
 from raftcore.course.predictions.preparation import prepare
 from raftcore.course.predictions.question import Question, find_question
 from raftcore.course.predictions.situations import UnsuitableRun
@@ -136,10 +136,7 @@ class Prediction:
         """What a student is told about the given answer. ControlError without one."""
         if self.given is None:
             raise ControlError("commit to an answer first; then you will see whether it is right")
-        if self.is_right:
-            return f"Right. {self.answer.reason}"
-        parts = [correction(self.answer), self.answer.remark(self.given), self.answer.reason]
-        return " ".join(part for part in parts if part)
+        return " ".join(feedback(self.answer, self.given))
 
     def __repr__(self) -> str:
         lines = [self.answer.facts, self.question.text]

@@ -234,9 +234,10 @@ def _deliver_last_messages(run: Cluster) -> str:
     """Run until the messages of crashed servers have arrived, and say what the picture lacks."""
     initial_view = run.view
     run_until_view(run, lambda view: not _has_last_messages(view))
+    wait_ms = max(1, run.now_ms - initial_view.at_ms)
     sentences = [
-        "What a server sent before it crashed still arrives.",
-        f"The question starts after that, at {run.now_ms:,.0f} ms.",
+        f"What a server sent before it crashed still arrives, which takes {wait_ms:,.0f} ms.",
+        "Assume that this time has passed.",
     ]
     receivers: dict[Index, list[ServerId]] = {}
     for name, server in run.view.servers.items():

@@ -79,7 +79,7 @@ def test_the_answer_to_a_wrong_one_fits_it() -> None:
         logs={"S1": "1 2", "S2": "1 2 2", "S3": "1 1 1 1", "S4": "1 2", "S5": "1"},
     )
     verdict = Prediction("Who can win the election?", cluster).commit(["S1", "S2", "S3", "S4"])
-    assert re.search(r"^Not quite.*S1, S2 and S4\. S3 can't win.* 2 of 5 .*since S1", verdict)
+    assert re.search(r"^Not quite.*S3 can't win.* 2 of 5 .*since S1.*: S1, S2 and S4\.", verdict)
 
 
 def test_the_longest_log_does_not_win() -> None:

@@ -10,8 +10,6 @@ import { PREDICTION } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-let instanceCount = 0;
-
 /**
  * After Shift + Enter, JupyterLab keeps the next cell in view, so a growing output scrolls off the
  * top. This scrolls the question and its picture back, until the user does something else.
@@ -65,23 +63,18 @@ class Prediction {
       can_show: false,
       notice: "",
     };
-    instanceCount += 1;
-    this.questionId = `rl-prediction-${instanceCount}`;
+    /** Whether the student has just answered here, as opposed to a saved answer being shown. */
+    this.awaitsVerdict = false;
     /** The options chosen so far, in the order of the clicks. @type {string[]} */
     this.chosenOptions = [];
     this.title = html("h4");
-    this.question = html("h3", { id: this.questionId });
+    this.question = html("h3");
     this.facts = html("p", { class: "rl-facts" });
     this.hint = html("p", { class: "rl-soft" });
-    this.options = html("div", {
-      class: "rl-options",
-      role: "group",
-      "aria-labelledby": this.questionId,
-    });
+    this.options = html("div", { class: "rl-options", role: "group" });
     this.number = html("input", {
       type: "number",
       step: "any",
-      "aria-labelledby": this.questionId,
       oninput: () => this.updateAnswerButton(),
     });
     this.unit = html("span");
@@ -105,7 +98,7 @@ class Prediction {
       html("label", { class: "rl-number" }, this.number, this.unit),
       this.answerButton,
     );
-    const actions = html("div", { class: "rl-row" }, this.replayButton, this.againButton);
+    this.actions = html("div", { class: "rl-row" }, this.replayButton, this.againButton);
     root.append(
       this.title,
       this.question,
@@ -114,13 +107,14 @@ class Prediction {
       this.form,
       this.verdict,
       this.notice,
-      actions,
+      this.actions,
     );
   }
 
   /** @param {Event} event */
   answer(event) {
     event.preventDefault();
+    this.awaitsVerdict = true;
     this.send({ type: "CommitAnswer", given: this.givenAnswer() });
   }
 
@@ -175,12 +169,13 @@ class Prediction {
       text: state.has_picture && !verdict ? PREDICTION.titleWithPicture : PREDICTION.title,
     });
     setAttributes(this.question, { text: state.question });
+    setAttributes(this.options, { "aria-label": state.question });
     setAttributes(this.facts, { text: state.facts, hidden: !state.facts });
     setAttributes(this.hint, {
       text: PREDICTION.hints[state.kind],
       hidden: verdict !== null || !PREDICTION.hints[state.kind],
     });
-    setAttributes(this.number, { disabled: verdict !== null });
+    setAttributes(this.number, { "aria-label": state.question, disabled: verdict !== null });
     setAttributes(this.unit, { text: state.unit });
     setAttributes(/** @type {Element} */ (this.number.parentElement), {
       hidden: state.kind !== "number",
@@ -199,6 +194,14 @@ class Prediction {
       (text) => html(text === verdict?.title ? "strong" : "p", {}, text),
     );
     this.draw();
+    if (verdict && this.awaitsVerdict) this.revealVerdict();
+  }
+
+  /** Scrolls to the feedback and the buttons below it. If both don't fit, the feedback wins. */
+  revealVerdict() {
+    this.awaitsVerdict = false;
+    this.actions.scrollIntoView({ block: "nearest" });
+    this.verdict.scrollIntoView({ block: "nearest" });
   }
 
   /**

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from raftcore.course.predictions import Prediction
-from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several, correction
+from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several, feedback
 from widgets.assets import read_assets
 from widgets.course.prediction.state import AnswerKind, PredictionState, VerdictState
 from widgets.play.frame import Frame
@@ -65,11 +65,11 @@ class PredictionView(View):
 def verdict_state(prediction: Prediction, answer: Answer) -> VerdictState:
     """The feedback on an answer. The solution is not sent before the student has answered."""
     assert prediction.given is not None
-    remark = "" if prediction.is_right else answer.remark(prediction.given)
+    title, *sentences = feedback(answer, prediction.given)
     return {
         "right": prediction.is_right,
-        "title": "Right." if prediction.is_right else correction(answer),
-        "sentences": [sentence for sentence in (remark, answer.reason) if sentence],
+        "title": title,
+        "sentences": sentences,
         "solution": _right_options(answer),
     }
 

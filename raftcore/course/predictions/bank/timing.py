@@ -7,6 +7,7 @@ answer, `why` explains options or likely mistakes. `not_yes` is shown to a stude
 yes, and `not_no` to one who wrongly says no.
 """
 
+from collections.abc import Mapping
 from itertools import count
 from math import inf
 from random import Random
@@ -22,6 +23,7 @@ from raftcore.course.predictions.situations import (
     UnsuitableRun,
     delay_range_ms,
     leader_of,
+    pre_vote_text,
     require,
 )
 from raftcore.explain.timing import timing_problem
@@ -71,6 +73,18 @@ def range_text(timeout_ms: Range) -> str:
     return f"{timeout_ms[0]:g} to {timeout_ms[1]:g} ms"
 
 
+def _delay_text(timeout_ms: Range, best_ms: Range, times: Mapping[Range, float]) -> str:
+    """Why these timeouts elect a leader later than the best ones."""
+    is_narrow = timeout_ms[1] - timeout_ms[0] < 10
+    starts_later = timeout_ms > best_ms
+    needs_retries = times[timeout_ms] > 2 * timeout_ms[1]
+    if is_narrow and (needs_retries or not starts_later):
+        return "These timers run out nearly together, so votes are often split."
+    if starts_later:
+        return "With these timeouts, the wait for the first timer to run out is longer."
+    return "These timers often run out again before an election is over."
+
+
 @question(
     "Which election timeouts elect a first leader soonest?",
     lab=12,
@@ -104,13 +118,11 @@ def best_timeout(run: Cluster) -> Answer:
     best_range = min(times, key=lambda timeout_range: times[timeout_range])
     run.set_config(election_timeout_ms=best_range)
     run.run_for(2 * best_range[1])
-    split_text = "The timers run out nearly together, so votes are split again and again."
-    waiting_text = "Votes are rarely split, but the wait for the first timeout is long."
-    why = {}
-    for timeout_range in ranges:
-        if timeout_range != best_range:
-            is_narrow = timeout_range[1] - timeout_range[0] < 10
-            why[range_text(timeout_range)] = split_text if is_narrow else waiting_text
+    why = {
+        range_text(timeout_range): _delay_text(timeout_range, best_range, times)
+        for timeout_range in ranges
+        if timeout_range != best_range
+    }
     medians = ", ".join(
         f"{time_text(time_ms)} ({range_text(timeout_range)})"
         for timeout_range, time_ms in times.items()
@@ -121,7 +133,8 @@ def best_timeout(run: Cluster) -> Answer:
         reason=f"The median time to elect a leader, in {RUNS} runs: {medians}. §9.3",
         facts=(
             f"A cluster of {len(run.server_ids)} servers starts. "
-            f"A message takes {delay_range_ms(run)[0]:g} to {delay_range_ms(run)[1]:g} ms."
+            f"A message takes {delay_range_ms(run)[0]:g} to {delay_range_ms(run)[1]:g} ms. "
+            f"{pre_vote_text(run.view)}"
         ),
     )
 
@@ -150,7 +163,7 @@ def wide_area(run: Cluster) -> Answer:
     run.run_for(3_000)
     has_leader = run.leader is not None
     if has_leader:
-        reason = "Messages are much faster than the election timeout, so an election can finish."
+        reason = "Messages are fast enough for these timeouts, so an election can finish."
     else:
         require(
             timing_problem(run.config),
@@ -164,12 +177,12 @@ def wide_area(run: Cluster) -> Answer:
             "runs out, and the votes are for an old term."
         ),
         not_no=(
-            f"The votes take {bound}{2 * delay_ms:g} ms to arrive, and the timers run much longer."
+            f"The votes take {bound}{2 * delay_ms:g} ms to arrive, so a candidate has time to win."
         ),
         reason=f"{reason} §5.6",
         facts=(
             f"A message takes {bound}{delay_ms:g} ms, and the election timeouts are "
-            f"{range_text(timeout_ms)}."
+            f"{range_text(timeout_ms)}. {pre_vote_text(run.view)}"
         ),
     )
 
@@ -288,7 +301,7 @@ def more_servers(run: Cluster) -> Answer:
     run.run_for(min(small_ms, LIMIT_MS))
     return yes_or_no(
         large_ms < small_ms,
-        not_yes="These timeouts are close together, and more servers split their votes more often.",
+        not_yes="The first of more timers runs out sooner, but split votes become more likely too.",
         not_no=(
             "The election starts when the first timer runs out, "
             "and the first of many runs out sooner than the first of a few."
@@ -299,6 +312,6 @@ def more_servers(run: Cluster) -> Answer:
         ),
         facts=(
             f"The cluster has {size} servers, and its election timeouts are "
-            f"{range_text(timeout_ms)}."
+            f"{range_text(timeout_ms)}. {pre_vote_text(run.view)}"
         ),
     )

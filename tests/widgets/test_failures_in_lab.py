@@ -163,5 +163,5 @@ def test_a_refusal_names_the_earlier_vote_once():
         if isinstance(event, VoteDenied):
             vote = cluster.trace.view_after(position).servers[event.server].voted_for
             answer = why_refused_at(cluster.trace, position)
-            assert answer == Mentions("for itself" if vote == event.server else f"for {vote}")
+            assert answer == Mentions(f"votedFor {vote}")
             assert "another candidate" not in answer

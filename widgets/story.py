@@ -103,7 +103,8 @@ class Story:
             raise ConfigError(
                 f"step={short_repr(step)} must be a whole number from 1 to {len(self.steps)}"
             )
-        return StoryLab(self.run, StoryProgress(self.title, self.steps, index=number - 1))
+        story = StoryProgress(self.title, self.steps, index=number - 1)
+        return StoryLab(self.run, story, play=number == 1)
 
     def to_html(self, path: str | Path, *, links: Sequence[str] | None = None) -> None:
         """Export the story as one HTML page, which needs no kernel, server or network.
@@ -174,13 +175,13 @@ def _step_problem(run: Run, step: Step, earliest_ms: float) -> str:
 
 
 class StoryLab(Lab):
-    """A lab with the story's caption above it."""
+    """A lab with the story's caption above it. With `play`, it plays up to the current step."""
 
-    def __init__(self, run: Run, story: StoryProgress) -> None:
+    def __init__(self, run: Run, story: StoryProgress, *, play: bool) -> None:
         self._steps_svg = _steps_svg(run, story)
         super().__init__(run, playing=False)
         player = self._player
-        player.show_step(story, play=story.index == 0)
+        player.show_step(story, play=play)
         # In a notebook, the story waits until a browser shows it.
         player.set_visible(not cell_outputs.has_kernel())
         row = Box([Caption().follow(player)], "rl-lab-row", "rl-lab-caption")

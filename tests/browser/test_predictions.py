@@ -1,4 +1,4 @@
-"""A prediction in a browser: answered by keyboard, played in the docked lab, and found again when
+"""A prediction in a browser: answered by keyboard, played below the question, and found again when
 the cell runs once more.
 """
 
@@ -65,8 +65,11 @@ def test_a_student_predicts_learns_why_and_watches(notebook: Page):
     expect(question.get_by_role("status")).to_contain_text("S1 can't win")
 
     question.get_by_role("button", name="Show it").click()
-    expect(button(notebook, "pause")).to_be_visible(timeout=LIMIT_MS)
-    expect(notebook.locator(".rl-log [data-log=S2]")).to_be_visible()
+    story = notebook.locator(".rl-predict > [data-story=story]")
+    expect(story.locator(".rl-caption[data-arrived]")).to_contain_text("leads", timeout=LIMIT_MS)
+    expect(story.locator(".rl-log [data-log=S2]")).to_be_visible()
+    expect(story).to_be_in_viewport(ratio=0.98, timeout=LIMIT_MS)
+    expect(notebook.locator("[data-do=play]:visible")).to_have_count(1)  # the docked lab waits
 
     put(notebook, DOCKED)
     expect(notebook.locator(".rl-prediction").get_by_role("status")).to_contain_text(

@@ -17,8 +17,6 @@ from raftcore.vocabulary.validation import as_list, check_time
 PARTS = ("ring", "logs", "stores", "plot", "match_index")
 SLOWEST_SPEED = 1 / 75
 """The minimum speed between two steps, at which a message takes about half a second."""
-MAX_PLAYBACK_MS = 5_000.0
-"""The maximum real time for playing from one step to the next."""
 _UNPRINTABLE = re.compile(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 """Control characters and halves of surrogate pairs.
 
@@ -107,12 +105,14 @@ class StoryProgress(Struct, frozen=True):
         mode: "story" shows only the parts that the step names. "lab" shows the whole lab, after the
             reader has left the story. "introduction" shows the whole lab, and advances by itself.
         index: The current step, counted from 0.
+        max_playback_ms: The maximum real time for playing from one step to the next.
     """
 
     title: str
     steps: tuple[Step, ...]
     mode: StoryMode = "story"
     index: int = 0
+    max_playback_ms: float = 5_000.0
 
     @property
     def step(self) -> Step:
@@ -122,7 +122,8 @@ class StoryProgress(Struct, frozen=True):
     def playback_to(self, index: int) -> tuple[float, float]:
         """The moment from which the run plays to this step, and the speed."""
         from_ms = self.steps[index - 1].at_ms if index else 0.0
-        return from_ms, max(SLOWEST_SPEED, (self.steps[index].at_ms - from_ms) / MAX_PLAYBACK_MS)
+        span_ms = self.steps[index].at_ms - from_ms
+        return from_ms, max(SLOWEST_SPEED, span_ms / self.max_playback_ms)
 
     def at(self, index: int) -> "StoryProgress":
         """The story at this step. Raises ControlError."""

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, GivenAnswer, feedback
+from raftcore.course.predictions.key_events import find_key_events
 from raftcore.course.predictions.preparation import prepare
 from raftcore.course.predictions.question import Question, find_question
 from raftcore.course.predictions.situations import UnsuitableRun
@@ -12,6 +13,7 @@ from raftcore.course.student_seed import student_seed
 from raftcore.trace.view import ClusterView
 from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError, RuleError
+from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
 
@@ -44,6 +46,7 @@ class Prediction:
         at_ms: The moment of the question.
         view: The cluster's state at that moment.
         run: A fork of the cluster, which has run on to find the answer.
+        key_events: The events in `run` that the question is about, if it names any.
         answer: The right answer, with its explanations.
         given: The student's answer, or None before `commit`.
     """
@@ -56,6 +59,7 @@ class Prediction:
     at_ms: float
     view: ClusterView
     run: Cluster
+    key_events: tuple[Event, ...]
     answer: Answer
     given: GivenAnswer | None
 
@@ -93,6 +97,7 @@ class Prediction:
         try:
             prepare_in_time = limited(prepare, ANSWER_LIMIT_S, "the question")
             notes = prepare_in_time(self.run, self.question.answer) if self.seed is None else []
+            start_position = len(self.run.trace)
             answer_in_time = limited(self.question.answer, ANSWER_LIMIT_S, "the question")
             self.answer = answer_in_time(self.run)
         except UnsuitableRun:
@@ -106,6 +111,7 @@ class Prediction:
         if notes:
             facts = "\n".join([self.answer.facts, *notes]).strip()
             self.answer = replace(self.answer, facts=facts)
+        self.key_events = find_key_events(self.question, self.run.trace[start_position:])
         self.given = None
 
     @property

@@ -8,10 +8,12 @@ from pathlib import Path
 import pytest
 
 from raftcore import FIGURE_2, Cluster
+from raftcore.course import QUESTIONS
 from widgets import Lab
 from widgets.course import Challenge, predict
 from widgets.course.prediction.prediction_widget import PredictionWidget
 from widgets.jupyter.dock_pane import dock_pane
+from widgets.play.speed import DEFAULT_SPEED
 
 QUESTION = "Who can win the election?"
 
@@ -93,7 +95,7 @@ def test_without_a_lab_the_situation_is_shown_and_then_played(cluster: Cluster) 
     assert last is widget._view
     send(widget, type="CommitAnswer", given=["S1"])
     send(widget, type="ShowContinuation")
-    lab = widget.children[1]
+    lab = widget.children[-1]
     assert isinstance(lab, Lab)
     assert lab.playing
     assert lab.run.trace is widget.prediction.run.trace
@@ -101,32 +103,60 @@ def test_without_a_lab_the_situation_is_shown_and_then_played(cluster: Cluster) 
     assert not lab.playing
 
 
-def test_the_lab_that_shows_the_cluster_pauses_and_plays_the_continuation(
-    cluster: Cluster, lab: Lab
-) -> None:
+def test_the_lab_that_shows_the_cluster_pauses(cluster: Cluster, lab: Lab) -> None:
     widget = predict(QUESTION, cluster)
     assert not lab.playing
     assert len(widget.children) == 1
-    send(widget, type="CommitAnswer", given=["S1"])
-    send(widget, type="ShowContinuation")
-    assert lab.playing
-    assert lab.run.trace is widget.prediction.run.trace
-    assert len(widget.children) == 1
 
 
-def test_the_continuation_changes_only_the_cluster_that_the_question_is_about(
-    cluster: Cluster,
-) -> None:
+def watch(widget: PredictionWidget) -> Lab:
+    """Click "Show it", and let it play until it stops."""
+    widget.show_continuation()
+    story_lab = widget.children[-1]
+    story_lab._player.advance(60_000)
+    assert not story_lab.playing
+    return story_lab
+
+
+@pytest.mark.parametrize("text", QUESTIONS)
+def test_show_it_plays_slowly_stops_with_a_caption_and_leaves_the_lab_alone(text: str) -> None:
+    widget = predict(text, seed=1)
+    prediction = widget.prediction
+    if widget._view.state["can_show"]:
+        cluster = prediction.cluster
+        with Lab(cluster, playing=False).dock() as lab:
+            before = (cluster.trace, cluster.scenario, lab.runs, lab.shown_ms, lab.speed)
+            player = watch(widget)._player
+            assert (cluster.trace, cluster.scenario, lab.runs, lab.shown_ms, lab.speed) == before
+            assert not lab.playing
+            assert not lab.is_closed
+        story = player.story
+        assert story.steps[0].at_ms == prediction.at_ms
+        assert player.playhead.shown_ms == pytest.approx(story.step.at_ms)
+        span_ms = story.step.at_ms - prediction.at_ms
+        assert player.speed <= DEFAULT_SPEED or span_ms / player.speed > 10_000
+        assert not any(step.caption.endswith(":") for step in story.steps)
+    widget.close()
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_show_it_stops_while_only_the_leader_knows_of_the_commit(seed: int) -> None:
+    widget = predict("Who knows at once when the next command is committed?", seed=seed)
+    view = watch(widget)._player.playhead.view
+    index = view.servers[view.leader].log.last_index
+    informed = [name for name, server in view.servers.items() if server.commit_index == index]
+    assert informed == [view.leader]
+    widget.close()
+
+
+def test_show_it_leaves_the_lab_of_another_cluster_alone_and_can_be_repeated() -> None:
     unrelated = Cluster(3)
-    trace = unrelated.trace
-    widget = predict(QUESTION, cluster)
+    widget = predict(QUESTION, seed=1)
     with Lab(unrelated, playing=False).dock() as lab:
-        widget.show_continuation()
-        assert lab.run.trace is widget.prediction.run.trace
-        assert unrelated.trace is trace
-    with Lab(cluster, playing=False):
-        widget.show_continuation()
-        assert cluster.trace is widget.prediction.run.trace
+        first, second = watch(widget), watch(widget)
+        assert lab.runs == (unrelated,)
+    assert first.is_closed
+    assert widget.children[1:] == (widget._view, second)
     widget.close()
 
 

@@ -186,9 +186,8 @@ def test_a_challenge_does_not_start_again(begin_cell, monkeypatch: pytest.Monkey
         assert (lab.notice, state_of(lab)) == (REFUSAL, state_before)
 
 
-@pytest.mark.parametrize("begin_cell", [start_cell, begin_cell_at_the_switch])
-def test_a_prediction_does_not_switch_to_its_continuation(
-    begin_cell, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+def test_a_prediction_shows_its_continuation_without_switching_the_lab(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ):
     monkeypatch.chdir(tmp_path)
     cluster = Cluster(size=3)
@@ -196,23 +195,10 @@ def test_a_prediction_does_not_switch_to_its_continuation(
     with Lab(cluster, playing=False) as lab:
         widget = predict("Who can win the election?", cluster)
         state_before = state_of(lab)
-        begin_cell(monkeypatch)
-        widget._view._on_message(None, {"type": "ShowContinuation"}, [])
-        assert (widget._view.notice, state_of(lab)) == (REFUSAL, state_before)
-        widget.close()
-
-
-def test_a_prediction_does_not_take_over_the_lab_of_another_cluster(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-):
-    monkeypatch.chdir(tmp_path)
-    with Lab(Cluster(size=3)) as lab:
-        widget = predict("Who can win the election?")
-        monkeypatch.setattr(widget, "_lab_for_continuation", lambda: lab)
-        state_before = state_of(lab)
         start_cell(monkeypatch)
         widget._view._on_message(None, {"type": "ShowContinuation"}, [])
-        assert (widget._view.notice, state_of(lab)) == (REFUSAL, state_before)
+        assert (widget._view.notice, state_of(lab)) == ("", state_before)
+        assert isinstance(widget.children[-1], Lab)
         widget.close()
 
 

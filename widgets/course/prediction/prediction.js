@@ -12,11 +12,20 @@ import { PREDICTION } from "./texts.js";
 
 /**
  * After Shift + Enter, JupyterLab keeps the next cell in view, so a growing output scrolls off the
- * top. This scrolls the question and its picture back, until the user does something else.
+ * top. Then the question and its picture must be scrolled back.
+ * @param {Element} widget
+ */
+function afterShiftEnter(widget) {
+  return widget.closest(".jp-Cell")?.nextElementSibling?.matches(".jp-mod-active") ? widget : null;
+}
+
+/**
+ * Keeps a part of the widget in view while it grows, until the user does something else.
  * @param {HTMLElement} root
+ * @param {(widget: Element) => Element | null} partOf
  * @returns {() => void} A function that stops the scrolling.
  */
-function keepInView(root) {
+function keepInView(root, partOf) {
   let frame = 0;
   let isWidgetObserved = false;
   const listeners = new AbortController();
@@ -28,9 +37,7 @@ function keepInView(root) {
     if (!widget) return;
     if (!isWidgetObserved) observer.observe(widget); // the picture may appear after the question
     isWidgetObserved = true;
-    if (root.closest(".jp-Cell")?.nextElementSibling?.matches(".jp-mod-active")) {
-      widget.scrollIntoView({ block: "nearest" });
-    }
+    partOf(widget)?.scrollIntoView({ block: "nearest" });
   }
   function stop() {
     cancelAnimationFrame(frame);
@@ -48,7 +55,7 @@ class Prediction {
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.send = send;
-    this.stop = keepInView(root);
+    this.stop = keepInView(root, afterShiftEnter);
     /** @type {PredictionState} */
     this.state = {
       question: "",
@@ -81,7 +88,7 @@ class Prediction {
     this.answerButton = html("button", { type: "submit", class: "rl-main" }, PREDICTION.answer);
     this.replayButton = button(
       PREDICTION.show,
-      { onclick: () => send({ type: "ShowContinuation" }) },
+      { onclick: () => this.showContinuation(root) },
       icon("play"),
       ` ${PREDICTION.show}`,
     );
@@ -109,6 +116,13 @@ class Prediction {
       this.notice,
       this.actions,
     );
+  }
+
+  /** @param {HTMLElement} root */
+  showContinuation(root) {
+    this.stop();
+    this.stop = keepInView(root, (widget) => widget.querySelector(".rl-whole-lab"));
+    this.send({ type: "ShowContinuation" });
   }
 
   /** @param {Event} event */
@@ -164,9 +178,7 @@ class Prediction {
     else if (typeof given === "string") this.chosenOptions = [given];
     else if (given !== null) this.number.value = String(given);
     setAttributes(this.title, {
-      // The longer title says that the picture is not the lab's cluster. That may be false after
-      // the answer, when the lab can play the question's cluster too.
-      text: state.has_picture && !verdict ? PREDICTION.titleWithPicture : PREDICTION.title,
+      text: state.has_picture ? PREDICTION.titleWithPicture : PREDICTION.title,
     });
     setAttributes(this.question, { text: state.question });
     setAttributes(this.options, { "aria-label": state.question });

@@ -10,21 +10,20 @@ from raftcore import Cluster
 from raftcore.cluster.run_switching import separate_cluster
 from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
-from raftcore.trace.handle import is_same_run
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.public import public_class
-from widgets.course.challenge.challenge import Challenge
+from widgets.course.prediction.continuation import continuation_story
 from widgets.course.prediction.prediction import PredictionView
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, VBox, close_widgets, place
-from widgets.jupyter.dock_pane import dock_pane
 from widgets.jupyter.unsendable import Unsendable
-from widgets.lab import Lab, has_run, switch_lab
+from widgets.lab import Lab, has_run
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.frame_source import without_fates
 from widgets.play.player import LIFECYCLE_LOCK, players_showing
 from widgets.play.running_cell import Click, acting_for
+from widgets.story import StoryLab
 from widgets.views.kernel_heartbeat import KernelHeartbeat
 from widgets.views.lab_svg import moment_svg
 from widgets.views.log.log_grid import LogGrid
@@ -46,7 +45,6 @@ class PredictionWidget(Unsendable, VBox):
         self._view = PredictionView()
         self._view.on_command(self._handle)
         KernelHeartbeat(self._view)
-        self._lab: Lab | None = None
         self._extra_widgets: list[ipywidgets.DOMWidget] = []
         super().__init__((), "rl-predict")
         place(self, None)
@@ -76,8 +74,8 @@ class PredictionWidget(Unsendable, VBox):
             player.hide_fates(until_ms)
 
     def _arrange(self, children: list[ipywidgets.DOMWidget]) -> None:
-        """Show these widgets, and close those of the previous question."""
-        old_widgets = self._extra_widgets
+        """Show these widgets, and close the others."""
+        old_widgets = [widget for widget in self._extra_widgets if widget not in children]
         self._extra_widgets = [child for child in children if child is not self._view]
         self.children = children
         _remove_widgets(old_widgets)
@@ -105,25 +103,16 @@ class PredictionWidget(Unsendable, VBox):
             self._view.notice = str(error)
         self._view.update_state()
 
-    def _lab_for_continuation(self) -> Lab | None:
-        """The lab with this run, or else the docked one unless it is a challenge, or our own."""
-        docked_widget = None if isinstance(dock_pane.shown, Challenge) else dock_pane.shown
-        candidates = (_lab_showing(self.prediction.cluster), docked_widget, self._lab)
-        labs = (candidate for candidate in candidates if isinstance(candidate, Lab))
-        return next((lab for lab in labs if lab.may_be_visible), None)
-
     def show_continuation(self) -> None:
-        """Play how the run continues, in an open lab or else in a new one below the question."""
-        lab = self._lab_for_continuation()
-        continuation = separate_cluster(self.prediction.run)
-        if lab is None:
-            lab = Lab(continuation, playing=False)
-            self._lab = lab
-            self._arrange([self._view, lab])
-        if is_same_run(lab.run, self.prediction.cluster):
-            switch_lab(lab, continuation, self.prediction.at_ms)
-        else:  # the lab's cluster has nothing to do with the question, so it keeps its run
-            lab.show(continuation, self.prediction.at_ms)
+        """Play how the run continues, as a story below the question.
+
+        No other lab is used, since the notebook's text goes on from what that lab shows.
+        """
+        story = continuation_story(self.prediction)
+        lab = StoryLab(separate_cluster(self.prediction.run), story, play=True)
+        # The picture stays: without it, the browser would draw the question anew, and scroll.
+        question_parts = [child for child in self.children if not isinstance(child, Lab)]
+        self._arrange([*question_parts, lab])
 
     def close(self) -> None:
         """Stop the lab below the question, and remove the widgets from the browser."""

@@ -59,7 +59,7 @@ def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
     shows(page, ".rl-checks", "Election Safety")
 
     page.get_by_label("challenge", exact=True).select_option("Chosen leader")
-    shows(page, ".rl-challenge", "0 of 3 actions")
+    shows(page, ".rl-challenge", "Actions used: 0")
     expect(page.locator("#problem")).to_be_hidden()
     assert errors == []
 

@@ -17,12 +17,19 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
     Action,
+    DelayMessage,
+    DropMessage,
+    DuplicateMessage,
+    FlipBit,
+    HoldMessage,
+    ReleaseMessage,
     SetClockRate,
     SetConfig,
     SetDisk,
     SetLink,
     Submit,
     SwapRules,
+    TakeSnapshot,
     method_name,
 )
 from raftcore.vocabulary.basic_types import ServerId
@@ -175,6 +182,13 @@ ACTION_NAMES: Mapping[type[Action], str] = {
     SetClockRate: "change a clock",
     SwapRules: "change the rules",
     Submit: "send a command",
+    DropMessage: "drop a message",
+    DuplicateMessage: "duplicate a message",
+    HoldMessage: "hold a message",
+    ReleaseMessage: "deliver a message",
+    DelayMessage: "delay a message",
+    FlipBit: "flip a bit",
+    TakeSnapshot: "take a snapshot",
 }
 
 

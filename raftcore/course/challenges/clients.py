@@ -195,11 +195,8 @@ CLIENTS = (
         judge=judge_repeated,
         hints=(
             "A client that gets no answer sends its command again.",
-            (
-                "Set the speed to 10 ms/s. Let C1 send a command, click Play, "
-                "and pause when the answer is on its way."
-            ),
-            "Click the answer, then Drop. Raise the speed, and wait until C1 tries again.",
+            "Pause, let C1 send a command, and click › until the answer is on its way.",
+            "Click the answer, then Drop. Click Play, and wait until C1 tries again.",
         ),
         solution=solve_repeated,
         section="§8",
@@ -223,7 +220,7 @@ CLIENTS = (
         judge=judge_applied_twice,
         hints=(
             "Without sessions, a server can't tell a repeated command from a new one.",
-            "Let C1 send: APPEND x 1.",
+            "Pause, and let C1 send: APPEND x 1.",
             "Click this message, then Duplicate. Or drop the answer, so that C1 sends it again.",
         ),
         solution=solve_applied_twice,
@@ -247,12 +244,12 @@ CLIENTS = (
         par=2,
         judge=judge_unknown,
         hints=(
-            "The command must reach {leader}, but no answer may reach C1.",
             (
-                "Set the speed to 10 ms/s. Let C1 send a command, click Play, "
-                "and pause when the answer is on its way."
+                "The command must reach {leader}, but no answer may reach C1. Cutting a link does "
+                "not stop an answer that is already on its way."
             ),
-            "Click the answer, then Drop. Raise the speed, and let a second pass.",
+            "Pause, let C1 send a command, and click › until the answer is on its way.",
+            "Click the answer, then Drop. Click Play, and let a second pass.",
         ),
         solution=solve_unknown,
         section="§8",

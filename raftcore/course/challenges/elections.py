@@ -148,7 +148,7 @@ ELECTIONS = (
             "Crash {leader}. For 150 ms after the last heartbeat, nobody votes.",
             (
                 "Pause about 140 ms after the crash. Click {other}, then Time out: it asks first, "
-                "and gets the votes."
+                "and gets the votes. If another server wins, start again, and try 5 ms earlier."
             ),
         ),
         solution=solve_chosen_leader,

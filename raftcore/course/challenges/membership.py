@@ -149,8 +149,8 @@ MEMBERSHIP = (
             ),
             "Select S4, S5 and S6 with Shift + click. Then click More …, Members and Voter.",
             (
-                "When the joint configuration is in the leader's log, cut S4, "
-                "S5 and S6 off from the others."
+                "Click › until the joint configuration is in the leader's log. Select S4, S5 and "
+                "S6, and click Partition in their menu. Then click Play."
             ),
         ),
         solution=solve_halfway,
@@ -172,7 +172,8 @@ MEMBERSHIP = (
             "S4, S5 and S6 must have the data before the others go.",
             (
                 "Select S4, S5 and S6 with Shift + click, then click More …, Members and Voter. "
-                "When that is done, remove the others in the same way."
+                "Click Play: Members is missing from the menu until that change is done. Then "
+                "remove the others in the same way."
             ),
             (
                 "Wait until one of the new servers leads. Only then crash S1, S2 and S3, "
@@ -200,7 +201,7 @@ MEMBERSHIP = (
                 "to get elected."
             ),
             "Isolate {other}. Then click More …, Members and Remove.",
-            "Click Heal. {other} gets no heartbeats, and starts elections in ever higher terms.",
+            "Click Play. When {other} has started an election in a higher term, click Heal.",
         ),
         solution=solve_removed_server,
         section="thesis 4.2.3",

@@ -43,7 +43,7 @@ def judge_removed_entries(start: ClusterView) -> Judge:
             # An entry without a client, such as a leader's no-op, is not a command.
             command_count = sum(entry.client_id != "" for _, entry in entries)
             most_removed = max(most_removed, command_count)
-    return "A server has removed three commands that were never committed"
+    return "A server has removed three uncommitted entries. Clients may send their commands again"
 
 
 @owns_clock

@@ -205,7 +205,10 @@ SAFETY = (
                 "The last term decides; the length counts only if the terms are equal. A "
                 "candidate needs four of seven votes."
             ),
-            "S2 has nine entries, and the last one is of term 6. S3, S6 and S7 vote for it.",
+            (
+                "S2 has nine entries, and the last one is of term 6. Click S2, then Time out: "
+                "S3, S6 and S7 vote for it."
+            ),
         ),
         solution=solve_figure_7,
         section="§5.4.1",
@@ -227,16 +230,16 @@ SAFETY = (
         judge=judge_figure_8,
         hints=(
             (
-                "Figure 8 (b): S5 wins an election, and has an entry that no other server gets. "
-                "Isolate it as soon as it leads."
+                "Figure 8 (b): S5 gets an entry that no other server has. Let it time out, "
+                "click › until it leads, and isolate it."
             ),
             (
-                "Figure 8 (c): let S1 time out. It wins, and sends its entry 2 to S3. "
+                "Figure 8 (c): let S1 time out, and click › until S3 has entry 2. "
                 "Crash S1 before it sends the next one."
             ),
             (
-                "Figure 8 (d): click Heal. When S5 has stepped down, let it time out. It wins, "
-                "since its last entry is of a later term than entry 2."
+                "Figure 8 (d): click Heal and Play. When S5 has stepped down, let it time out. "
+                "It wins, since its last entry is of a later term than entry 2."
             ),
         ),
         solution=solve_figure_8,
@@ -280,13 +283,13 @@ SAFETY = (
         judge=judge_two_commits,
         hints=(
             (
-                "Let S1 time out. Once it leads, it sends its entry 2 to everyone, and S5 would "
-                "replace its own. Cut that one link."
+                "Let S1 time out, and click › until it leads. Cut what S1 sends to S5, "
+                "or S5 would replace its own entry 2."
             ),
-            "When S3 and S4 have entry 2, S1 commits it by the wrong rule.",
+            "Click › until S1 commits entry 2 by the wrong rule, because a majority has it.",
             (
-                "Isolate S1 just then, before they get an entry of the new term. "
-                "Then let S5 time out: S3 and S4 vote for it."
+                "Isolate S1 just then, before S3 and S4 get an entry of the new term. "
+                "Then let S5 time out: they vote for it."
             ),
         ),
         solution=solve_two_commits,

@@ -81,7 +81,7 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
             if event.server in crashed_receivers:
                 return f"{event.server} has the whole snapshot, after a crash in the middle"
             receivers.discard(event.server)
-            status = f"Too late: {event.server} got the whole snapshot. Rewind, and crash it sooner"
+            status = f"Too late: {event.server} has it all. Go back with ‹, and crash it sooner"
 
 
 def start_interrupted_snapshot(seed: int) -> Cluster:
@@ -134,8 +134,8 @@ SNAPSHOTS = (
                 "A snapshot replaces them in its log."
             ),
             (
-                "Isolate {other}, and let C1 send two commands: the latest entry stays in the log, "
-                "for followers that are slightly behind."
+                "Isolate {other}, click Play, and let C1 send two commands. Wait for each answer. "
+                "One is not enough, since a leader keeps its latest entry."
             ),
             "Click {leader}, More …, Server and Snapshot. Then click Heal.",
         ),
@@ -155,9 +155,12 @@ SNAPSHOTS = (
         par=3,
         judge=judge_interrupted_snapshot,
         hints=(
-            "Restart {other}. {leader} soon sends it the first part of the snapshot.",
-            "Pause, and click › until the lab says that {other} has a part. Then crash it.",
-            "Restart it again. It starts over, and needs nothing from the first attempt.",
+            "Pause, restart {other}, and click › to see it refuse the entries of {leader}.",
+            (
+                "Go on one event at a time, with the key → or the button to the left of the speed, "
+                "until the lab says that {other} has a part. Then crash it."
+            ),
+            "Restart it again, and click Play. The transfer starts from the beginning.",
         ),
         solution=solve_interrupted_snapshot,
         section="§7, Figure 13",

@@ -179,12 +179,16 @@ TIMING = (
             ),
             (
                 "Set the latency to 0, the election timeout to 70 ms and its spread to 50 ms. "
-                "Then crash the leader."
+                "Click Play, and let 100 ms pass, so that all timers use them. Then crash the "
+                "leader. If a split vote delays the election, undo the crash, and try a bit later."
             ),
         ),
         solution=solve_fast_failover,
         section="§9.3",
-        teaches="The election timeout determines how long a crash affects clients.",
+        teaches=(
+            "No election starts before a timeout expires. Shorter timeouts replace a crashed "
+            "leader sooner, but risk needless elections."
+        ),
     ),
     ChallengeSpec(
         name="Endless elections",

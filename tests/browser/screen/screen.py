@@ -57,8 +57,10 @@ class Screen:
         self._size = size
         self._scene = ""
         self._is_maximised = False
-        self._rings: dict[tuple[bool, int, int], list[int]] = {}
-        """The ring's first box, by whether it is maximised, and the numbers of runs and servers."""
+        self._rings: dict[tuple[bool, int, int, int], list[int]] = {}
+        """The ring's first box, by whether it is maximised, and the numbers of goals, runs and
+        servers.
+        """
         page.set_viewport_size({"width": size.width, "height": size.height})
         page.evaluate("window.jupyterapp.shell.collapseLeft()")
         page.evaluate(f"() => {{ {INSPECTOR} }}")
@@ -122,7 +124,8 @@ class Screen:
     def _ring_defects(self, seen: dict[str, Any]) -> list[str]:
         box = seen["ring"]
         servers = len(seen["runs"][0]["servers"])
-        first = self._rings.setdefault((self._is_maximised, len(seen["runs"]), servers), box)
+        goals = self.page.locator(".rl-lab-goal").count()
+        first = self._rings.setdefault((self._is_maximised, goals, len(seen["runs"]), servers), box)
         defects = []
         if box != first:
             defects.append(f"moved: the ring's box was {first}, and is {box}")

@@ -1,6 +1,7 @@
 """Each challenge can be solved for every seed, and not by waiting."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.samples import sample
 from msgspec import UNSET
 
@@ -124,3 +125,25 @@ def test_a_crash_after_the_last_part_interrupts_no_transfer(seed: int, later_ms:
 def test_the_running_servers_know_all_commits_before_the_snapshot_is_sent(seed: int) -> None:
     servers = CHALLENGES["Interrupted snapshot"].start(seed).view.servers.values()
     assert all(server.commit_index == server.log.last_index for server in servers if server.alive)
+
+
+def test_removed_commands_are_not_called_lost_since_their_clients_send_them_again() -> None:
+    challenge = CHALLENGES["Removed entries"]
+    cluster = challenge.start(1)
+    challenge.solution(cluster)
+    cluster.run_for(2_000)
+    assert [answer.ok for answer in cluster.view.completed[-3:]] == [True] * 3
+    assert verify(cluster, challenge).text == Mentions("uncommitted entries … again")
+
+
+def test_a_fast_failover_promises_a_leader_sooner_but_no_answer() -> None:
+    challenge = CHALLENGES["Fast failover"]
+    cluster = challenge.start(1)
+    cluster.set_config(delay_ms=(0, 10), election_timeout_ms=(70, 120))
+    cluster.client("C1").set("x", 1)
+    cluster.run_for(100)
+    cluster.crash(cluster.leader)
+    write = cluster.submit("SET x 2")
+    write.result()
+    assert write.latency_ms > cluster.view.config.client_retry_ms
+    assert "client" not in challenge.teaches

@@ -41,6 +41,10 @@ def status(lab: Challenge) -> tuple[object, ...]:
     return shown["verdict"], shown["actions"], shown["points"]
 
 
+def used(count: int) -> str:
+    return f"Actions used: {count} (at most 1 for full points)"
+
+
 def solve(lab: Challenge) -> None:
     CHALLENGES["Two leaders"].solution(lab.cluster)
 
@@ -68,33 +72,37 @@ def test_it_begins_paused_with_the_goal_and_the_hints(lab: Challenge) -> None:
         Mentions("one leader"),
     )
     assert shown["hints"][2].startswith("Isolate S4, and wait")
-    assert status(lab) == ("open", "0 of 4 actions", "")
+    assert status(lab) == ("open", used(0), "")
 
 
 def test_it_shows_the_points_when_it_is_solved(lab: Challenge) -> None:
     solve(lab)
-    assert status(lab) == ("solved", "1 of 4 actions", "10 of 10 points")
+    assert status(lab) == ("solved", used(1), "10 of 10 points")
     assert verify(lab.cluster, "Two leaders", seed=3).solved
+
+
+def test_it_says_what_earns_full_points_and_what_the_limit_is(lab: Challenge) -> None:
+    assert panel(lab)["scoring"] == Mentions("1 action … 10 points … limit … 4 actions")
 
 
 def test_the_past_has_its_own_status(lab: Challenge) -> None:
     began_ms = lab.cluster.now_ms
     solve(lab)
     handle_command(lab._player, {"type": "GoToTime", "at_ms": began_ms + 1})
-    assert status(lab) == ("open", "1 of 4 actions", "")
+    assert status(lab) == ("open", used(1), "")
     handle_command(lab._player, {"type": "GoToTime", "at_ms": began_ms - 1})
-    assert status(lab) == ("open", "0 of 4 actions", "")
+    assert status(lab) == ("open", used(0), "")
     handle_command(lab._player, {"type": "GoToEnd"})
-    assert status(lab) == ("solved", "1 of 4 actions", "10 of 10 points")
+    assert status(lab) == ("solved", used(1), "10 of 10 points")
 
 
 def test_an_action_that_is_taken_back_does_not_count(lab: Challenge) -> None:
     lab.cluster.time_out("S1")
-    assert status(lab) == ("over", "0 of 4 actions", "")
+    assert status(lab) == ("over", used(0), "")
     lab.undo()
-    assert status(lab) == ("open", "0 of 4 actions", "")
+    assert status(lab) == ("open", used(0), "")
     solve(lab)
-    assert status(lab) == ("solved", "1 of 4 actions", "10 of 10 points")
+    assert status(lab) == ("solved", used(1), "10 of 10 points")
 
 
 def test_what_was_done_before_the_start_ends_the_attempt(lab: Challenge) -> None:
@@ -111,7 +119,7 @@ def test_it_starts_again_in_a_new_run(lab: Challenge) -> None:
     assert lab.cluster is first
     assert not lab.runs[0].servers["S1"].alive
     assert lab.cluster.scenario == CHALLENGES["Two leaders"].start(3).scenario
-    assert status(lab) == ("open", "0 of 4 actions", "")
+    assert status(lab) == ("open", used(0), "")
 
 
 def test_a_challenge_is_not_taken_for_the_recipe_of_the_same_name() -> None:
@@ -157,11 +165,11 @@ def own_spec(**changes: object) -> ChallengeSpec:
 def test_a_start_and_a_goal_are_a_challenge() -> None:
     with Challenge(own_spec()) as lab:
         assert panel(lab)["goal"] == "Stop S1 or S2, but not {S3}."
-        assert status(lab) == ("open", "0 actions", "")
+        assert status(lab) == ("open", "Actions used: 0", "")
         start_again(lab)
         lab.cluster.isolate("S2")
         lab.cluster.crash("S1")
-        assert status(lab) == ("solved", "2 actions", "10 of 10 points")
+        assert status(lab) == ("solved", "Actions used: 2", "10 of 10 points")
         assert not lab._player.challenge_of(lab.cluster.scenario)  # no link could find it
 
 
@@ -200,7 +208,7 @@ def test_an_error_in_the_goal_is_shown_and_is_not_a_solution() -> None:
     with Challenge(spec) as lab:
         lab.cluster.crash(lab.cluster.leader)
         lab.cluster.run_for(900)
-        assert status(lab) == ("over", "1 action", "")
+        assert status(lab) == ("over", "Actions used: 1", "")
         assert panel(lab)["status"] == Mentions("test_challenge.py … KeyError")
         with pytest.raises(KeyError):
             verify(lab.cluster, spec)

@@ -66,7 +66,7 @@ class Challenge(Lab):
         actions = self._start.challenge.allowed
         return None if actions == ALL_ACTIONS else tuple(action.__name__ for action in actions)
 
-    def _create_extra_views(self) -> list[View]:
+    def _create_goals(self) -> list[View]:
         self._panel = ChallengePanel(self._start, self._seed)
         return [self._panel]
 

@@ -1,13 +1,16 @@
-// Shows a challenge's goal and the student's progress, in the row where the lab narrates the run.
+// Shows a challenge's goal and the student's progress, in a row above the lab's sentence.
 // A popover has the whole text, the hints, and the lesson that appears once it is solved.
 
 import { button, html, setAttributes, setAvailability, setHidden } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
-import { Sentence } from "../../js/sentence_row.js";
+import { fitText } from "../../js/sentence_row.js";
 import { CHALLENGE } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
+
+/** The goal gives way to the challenge's name only if it does not fit in the smallest type. */
+const FORMS = ["whole", "small", "small tight", "short small", "short small tight"];
 
 /** Hints, which appear one at a time and stay when the challenge starts again. */
 function makeHints() {
@@ -45,6 +48,7 @@ function makeDetails(opener, send) {
   const name = html("b");
   const goal = html("p");
   const allowed = html("p", { class: "rl-soft" });
+  const scoring = html("p", { class: "rl-soft" });
   const lesson = html("p", { class: "rl-lesson" });
   const hints = makeHints();
   const restartButton = button(CHALLENGE.again, {
@@ -56,7 +60,7 @@ function makeDetails(opener, send) {
     },
   });
   const buttons = html("div", { class: "rl-row" }, hints.button, restartButton);
-  const node = makePopover(opener, name, goal, allowed, lesson, buttons, hints.list);
+  const node = makePopover(opener, name, goal, allowed, scoring, lesson, buttons, hints.list);
   node.classList.add("rl-task");
 
   /** @param {ChallengeState} state */
@@ -65,6 +69,7 @@ function makeDetails(opener, send) {
     setAttributes(name, { text: state.name });
     setAttributes(goal, { text: state.goal });
     setAttributes(allowed, { text: state.allowed });
+    setAttributes(scoring, { text: state.scoring });
     setAttributes(lesson, { text: state.lesson });
     hints.update(state.hints, state.verdict !== "solved");
     if (hasNewLesson && opener.checkVisibility()) node.showPopover();
@@ -80,8 +85,22 @@ function startChallengePanel(root, send) {
   const status = html("span", { class: "rl-judged", role: "status", "aria-live": "polite" });
   const points = html("b", { class: "rl-points" });
   const actions = html("span", { class: "rl-soft rl-used", title: CHALLENGE.actions });
-  const text = html("p", {}, name, goal, " ", status, " ", points, " ", actions);
-  const sentence = new Sentence(root, text, "challenge");
+  const text = html(
+    "p",
+    { class: "rl-row-text" },
+    name,
+    goal,
+    " ",
+    status,
+    " ",
+    points,
+    " · ",
+    actions,
+  );
+  // Sizes must not change while the browser reports them.
+  const fitSoon = () => requestAnimationFrame(() => fitText(text, FORMS));
+  const resizeObserver = new ResizeObserver(fitSoon);
+  resizeObserver.observe(root);
   const opener = button(CHALLENGE.opener, {
     class: "rl-row-button",
     "data-do": "goal",
@@ -100,11 +119,11 @@ function startChallengePanel(root, send) {
     });
     setAttributes(points, { text: state.points });
     setAttributes(actions, { text: state.actions });
-    sentence.offer(text.textContent ?? "");
+    fitSoon();
     details.update(state);
   }
 
-  return { update, stop: () => sentence.stop() };
+  return { update, stop: () => resizeObserver.disconnect() };
 }
 
 export default defineView("challenge", startChallengePanel);

@@ -3,7 +3,7 @@
 from typing import Literal
 
 from raftcore.course.challenges.attempt import Attempt, Judgement
-from raftcore.course.challenges.challenge import MAX_POINTS, Start
+from raftcore.course.challenges.challenge import MAX_POINTS, MIN_POINTS, ChallengeSpec, Start
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
@@ -43,9 +43,10 @@ class ChallengePanel(View):
             "name": challenge.name,
             "goal": start.text(challenge.goal),
             "allowed": f"You may: {challenge.allowed_text}." if shows_allowed else "",
+            "scoring": _scoring_text(challenge),
             "hints": [start.text(hint) for hint in challenge.hints],
             "status": judgement.text,
-            "actions": _actions_text(judgement.actions, challenge.budget),
+            "actions": _actions_text(judgement.actions, challenge),
             "points": f"{judgement.points} of {MAX_POINTS} points" if judgement.solved else "",
             "lesson": challenge.lesson if judgement.solved else "",
             "verdict": _verdict(judgement),
@@ -91,7 +92,22 @@ def _verdict(judgement: Judgement) -> Literal["open", "solved", "over"]:
     return "over" if judgement.over else "open"
 
 
-def _actions_text(action_count: int, budget: int | None) -> str:
-    if budget is None:
-        return counted(action_count, "action")
-    return f"{action_count} of {counted(budget, 'action')}"
+def _actions_text(action_count: int, challenge: ChallengeSpec) -> str:
+    text = f"Actions used: {action_count}"
+    most_actions = challenge.budget if challenge.par is None else challenge.par
+    if most_actions is None:
+        return text
+    return f"{text} (at most {most_actions} for full points)"
+
+
+def _scoring_text(challenge: ChallengeSpec) -> str:
+    if challenge.par is None or challenge.par == challenge.budget:
+        text = f"A solution earns {MAX_POINTS} points."
+    else:
+        text = (
+            f"A solution with at most {counted(challenge.par, 'action')} earns {MAX_POINTS} "
+            f"points. Each further action costs one, down to {MIN_POINTS}."
+        )
+    if challenge.budget is None:
+        return text
+    return f"{text} The limit is {counted(challenge.budget, 'action')}."

@@ -12,6 +12,7 @@ class ChallengeState(TypedDict):
     name: str
     goal: str
     allowed: str
+    scoring: str
     hints: list[str]
     status: str
     actions: str

@@ -2,8 +2,7 @@
 
 export const CHALLENGE = {
   solved: "Solved.",
-  actions:
-    "Actions in the run that is shown, up to the moment shown. Fewer actions earn more points.",
+  actions: "Actions in the run that is shown, up to the moment shown",
   opener: "Goal ▾",
   openerAbout: "The whole goal, hints, and a new start",
   again: "Start again",

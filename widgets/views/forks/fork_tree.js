@@ -1,5 +1,5 @@
-// A sentence on where two compared runs differ, and a menu with the tree of runs. The runs share a
-// time axis, and each fork branches off its parent's row. Clicking a name shows that run.
+// When two compared runs first differ, and a menu that says how, with the tree of runs. They share
+// a time axis, and each fork branches off its parent's row. Clicking a name shows that run.
 
 import {
   button,
@@ -8,11 +8,11 @@ import {
   icon,
   reconcile,
   setAttributes,
+  setAvailability,
   setHidden,
 } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
-import { Sentence } from "../../js/sentence_row.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { FORKS } from "./texts.js";
 
@@ -26,17 +26,16 @@ class ForkTree {
     /** @type {RunDifferenceState | null} */
     this.difference = null;
     this.rows = html("div", { class: "rl-fork-rows", role: "group", "aria-label": "runs" });
-    this.text = html("p", { role: "status" });
-    this.sentence = new Sentence(root, this.text, "difference");
+    this.text = html("p", { class: "rl-difference", role: "status" });
     const goThere = () => send({ type: "GoToTime", at_ms: this.difference?.at_ms ?? 0 });
-    this.goThereButton = button("Go there", {
-      class: "rl-row-button",
+    this.goThereButton = button("", {
+      class: "rl-row-button rl-difference-summary",
       "data-do": "go-parted",
       onclick: goThere,
     });
     this.opener = button("", { class: "rl-row-button", "data-do": "runs", title: FORKS.about });
-    this.menu = makePopover(this.opener, this.rows);
-    root.append(this.text, this.goThereButton, this.opener, this.menu);
+    this.menu = makePopover(this.opener, this.text, this.rows);
+    root.append(this.goThereButton, this.opener, this.menu);
     this.refreshTabStop = shareTabStop(this.rows, "[data-run], [data-do]");
   }
 
@@ -53,15 +52,12 @@ class ForkTree {
       (row, branch) => updateRow(row, branch, state),
     );
     this.difference = state.first_difference;
-    const { text = "", at_ms = null } = this.difference ?? {};
+    const { summary = "", text = "", at_ms = null } = this.difference ?? {};
     setAttributes(this.text, { text });
-    this.sentence.offer(text);
-    setHidden(this.goThereButton, at_ms === null);
+    setAttributes(this.goThereButton, { text: summary });
+    setHidden(this.goThereButton, summary === "");
+    setAvailability(this.goThereButton, at_ms === null ? text : "", FORKS.goThere);
     this.refreshTabStop();
-  }
-
-  stop() {
-    this.sentence.stop();
   }
 
   /** @param {BranchState} branch */

@@ -72,17 +72,19 @@ def branch_state(branch: BranchInfo) -> BranchState:
 def _no_difference_state(lagging_end_ms: int | None) -> RunDifferenceState:
     """The sentence for equal runs. If the right run is behind, it ends at `lagging_end_ms`."""
     if lagging_end_ms is None:
-        return {"at_ms": None, "text": "The two runs do not differ so far."}
-    text = f"The runs do not differ before {lagging_end_ms:,} ms, where the right one ends."
-    return {"at_ms": None, "text": text}
+        text = "The two runs do not differ so far."
+    else:
+        text = f"The runs do not differ before {lagging_end_ms:,} ms, where the right one ends."
+    return {"at_ms": None, "summary": "The same\nso far", "text": text}
 
 
 def difference_state(difference: Difference, view: ClusterView) -> RunDifferenceState:
+    summary = f"Differ from\n{difference.at_ms:,.0f} ms"
     text = f"The runs first differ at {difference.at_ms:,.0f} ms"
     cause = _cause_text(difference, view)
     if 0 < len(cause) <= MAX_CAUSE_LENGTH:
         text += f": {cause}"
-    return {"at_ms": difference.at_ms, "text": f"{text}."}
+    return {"at_ms": difference.at_ms, "summary": summary, "text": f"{text}."}
 
 
 def _cause_text(difference: Difference, view: ClusterView) -> str:

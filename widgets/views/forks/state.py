@@ -14,9 +14,10 @@ class BranchState(TypedDict):
 
 
 class RunDifferenceState(TypedDict):
-    """Where two runs first differ; at_ms is None if they do not."""
+    """Where two runs first differ; at_ms is None if they do not. `summary` has two lines."""
 
     at_ms: float | None
+    summary: str
     text: str
 
 

@@ -8,6 +8,7 @@ import pytest
 from raftcore import PRODUCTION, Cluster
 from raftcore.course.predictions import QUESTIONS, Prediction
 from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several, feedback
+from raftcore.vocabulary.events import RoleChanged
 
 TIMEOUTS = "Which election timeouts elect a first leader soonest?"
 
@@ -81,3 +82,12 @@ def test_a_candidate_that_is_cut_off_is_not_said_to_know_a_leader() -> None:
     cluster.run_for(700)
     answer = Prediction("Who adds a command to its log if a client asks it?", cluster).answer
     assert "knows" not in answer.why[follower]
+
+
+@pytest.mark.parametrize("seed", range(28, 36))
+def test_a_card_warns_if_a_message_restarts_the_timers_that_it_states(seed: int) -> None:
+    prediction = Prediction("Will the next leader have the newest entry of the old one?", seed=seed)
+    later_events = [event for event in prediction.run.trace if event.at_ms > prediction.at_ms]
+    election = next(event for event in later_events if isinstance(event, RoleChanged))
+    has_first_timer_run_out = election.at_ms == pytest.approx(prediction.at_ms + 50)
+    assert has_first_timer_run_out or "restart a timer" in prediction.answer.facts

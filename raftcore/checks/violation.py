@@ -66,14 +66,16 @@ class RuleDifference(Violation, frozen=True, kw_only=True):
     Attributes:
         rule: The rule's name.
         values: What differs.
-        given: The name and value of each field of the rule's request.
+        given: Names and values: the state that matters, and the fields of the rule's request.
         error: What one of the two rules raised, or "".
+        reason: A sentence about why the reference behaves as it does, or "".
     """
 
     rule: str
     values: tuple[ComparedValue, ...]
     given: tuple[tuple[str, str], ...]
     error: str = ""
+    reason: str = ""
 
     def headline(self) -> str:
         return f"Your {self.rule} differs from Raft's"

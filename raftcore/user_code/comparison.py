@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from functools import wraps
 from operator import attrgetter
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -60,6 +60,25 @@ REFERENCE_RULE = "Raft's Own Rule"
 UNREAD_NOTE = "The value that it returned is ignored: only what it changes or sends counts"
 
 
+class Explanation(NamedTuple):
+    """Why a reference behaves as it does in a call, and the fields of the state that it reads."""
+
+    reason: str = ""
+    state: tuple[tuple[str, str], ...] = ()
+
+
+Explain: TypeAlias = Callable[[Effects, Effects], Explanation | None]
+"""Gets the expected and the actual effects of a call. None means that it is not to be reported."""
+
+
+class ExplainingRules(Rules, frozen=True):
+    """Reference rules that can say why they behave as they do."""
+
+    def explainer(self, name: str, arguments: tuple[Any, ...]) -> Explain:
+        """Prepare to explain a call of this rule, before the call changes its arguments."""
+        raise NotImplementedError
+
+
 class RuleComparison:
     """Compares custom rules with a reference, and calls `on_difference` for the first mismatch."""
 
@@ -85,7 +104,10 @@ class RuleComparison:
         reference = getattr(self._reference, name)
         title = rule_title(name, rule)
 
-        def report(call: RuleCall, expected: Effects, actual: Effects) -> None:
+        def report(call: RuleCall, explain: Explain, expected: Effects, actual: Effects) -> None:
+            explanation = explain(expected, actual)
+            if explanation is None:
+                return
             error = actual.get("raised", expected.get("raised", ""))
             self.difference = RuleDifference(
                 REFERENCE_RULE,
@@ -95,7 +117,8 @@ class RuleComparison:
                 (len(self._trace) - 1,) if self._trace else (),
                 rule=name,
                 values=difference_table(expected, actual),
-                given=call.given,
+                given=(*explanation.state, *call.given),
+                reason=explanation.reason,
                 error=safe_repr(error, show=str) if "raised" in expected else str(error),
             )
             self._on_difference(self.difference)
@@ -106,25 +129,31 @@ class RuleComparison:
             if self.difference is not None:
                 return rule(*arguments)
             call = RuleCall(arguments)
+            explain = self._explainer(name, arguments)
             expected = call.try_on_copy(reference)
             try:
                 answer = rule(*arguments)
             except RuleError as error:
                 if "raised" not in expected:
-                    report(call, expected, {"raised": error})
+                    report(call, explain, expected, {"raised": error})
                 raise
             actual = call.effects(answer)
             if any(differences(expected, actual)):
-                report(call, expected, actual)
+                report(call, explain, expected, actual)
             return answer
 
         return compare
+
+    def _explainer(self, name: str, arguments: tuple[Any, ...]) -> Explain:
+        if isinstance(self._reference, ExplainingRules):
+            return self._reference.explainer(name, arguments)
+        return lambda _expected, _actual: Explanation()
 
 
 def difference_table(expected: Effects, actual: Effects) -> tuple[ComparedValue, ...]:
     """A row for each difference, except for those that two correct rules may have."""
     if "raised" in expected or "raised" in actual:
-        return (ComparedValue("has an error", str("raised" in actual), str("raised" in expected)),)
+        return (ComparedValue("error", _error_name(actual), _error_name(expected)),)
     # Skip the effects that the custom rule lacks. Some exist only in one role, such as a leader's
     # match_index, and a wrong role already has its own row.
     differing_effects = [effect for effect in differences(expected, actual) if effect in actual]
@@ -137,6 +166,15 @@ def difference_table(expected: Effects, actual: Effects) -> tuple[ComparedValue,
         }
         actual = {**actual, "returned": replace(expected_answer, **actual_fields)}
     return tuple(compared_values(expected, actual, differing_effects))
+
+
+def _error_name(effects: Effects) -> str:
+    error = effects.get("raised")
+    if error is None:
+        return "none"
+    if isinstance(error, RuleError):
+        return error.raised or "no valid result"
+    return type(error).__name__
 
 
 def differences(expected: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:

@@ -69,6 +69,8 @@ def compared_values(
 def given_values(request: Any) -> Iterator[tuple[str, str]]:
     """The name and value of each field of a rule's request."""
     fields = asdict(request) if isinstance(request, Struct) else {"argument": request}
+    if not fields.get("transferred"):  # it belongs to an extension that most rules ignore
+        fields.pop("transferred", None)
     for name, value in fields.items():
         if value is not None:
             yield name, _cell_text(value)

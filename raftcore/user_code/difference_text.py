@@ -21,6 +21,7 @@ from raftcore.user_code.effects import (
     NEXT_ABOVE_MATCH,
     TIMER,
     Effects,
+    field_effect,
 )
 from raftcore.user_code.errors import safe_repr
 from raftcore.vocabulary.extension_messages import PreVoteReply
@@ -35,6 +36,8 @@ from raftcore.vocabulary.messages import (
 MAX_VALUES = 10
 """How many entries of a message are shown. More would not fit in a sentence."""
 
+_PROGRESS_EFFECTS = (field_effect("match_index"), field_effect("next_index"))
+
 
 def difference_text(request: Any, expected: Effects, actual: Effects, effect: str) -> str:
     """Describe a difference, such as "left me.commit_index = 5; Raft leaves 3"."""
@@ -47,7 +50,7 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
             return "restarted the election timer; Raft does not"
         return "did not restart the election timer; Raft does"
     if effect == LOWERED:
-        return "did not lower nextIndex; Raft does"
+        return f"did not lower me.progress[{request.follower_id!r}].next_index; Raft does"
     if effect == DECREASED:
         if actual_value:
             return f"lowered {actual_value}; Raft does not"
@@ -78,9 +81,18 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
         ]
         expected_value = {name: expected_value[name] for name in differing_keys}
         actual_value = {name: actual_value[name] for name in differing_keys if name in actual_value}
+    if effect in _PROGRESS_EFFECTS and actual_value:
+        follower = next(iter(actual_value))
+        return (
+            f"left me.progress[{follower!r}].{FIELD_OF_EFFECT[effect]} = {actual_value[follower]}; "
+            f"Raft leaves {expected_value[follower]}"
+        )
     if effect == NEXT_ABOVE_MATCH:
-        names = ", ".join(sorted(set(expected_value) ^ set(actual_value)))
-        return f"left the nextIndex of {names} at or below its matchIndex; Raft keeps it above"
+        followers = sorted(set(expected_value) ^ set(actual_value))
+        names = ", ".join(f"me.progress[{follower!r}].next_index" for follower in followers)
+        return f"left {names} at or below its match_index; Raft keeps it above"
+    if effect in _PROGRESS_EFFECTS:
+        return "changed which followers are in me.progress; Raft does not"
     # The names of the remaining effects read as the start of a sentence: "left me.role =".
     verb = "leaves " if effect in FIELD_OF_EFFECT else ""
     return f"{effect} {value_text(actual_value)}; Raft {verb}{value_text(expected_value)}"

@@ -193,7 +193,7 @@ def _flaw_of_follower(progress: Any, last_index: Index) -> str:
     indexes_text = (
         f"its next_index is {progress.next_index} and its match_index {progress.match_index}"
     )
-    return f"{indexes_text}; next_index must stay above match_index, even after a late refusal"
+    return f"{indexes_text}; even after a late refusal, next_index must stay above match_index"
 
 
 _check_progress = type_check(Progress)

@@ -12,6 +12,7 @@ from raftcore.cluster.cluster import begin_fork, simulation_of
 from raftcore.cluster.scripting import run_until_view
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.exercise import Exercise
+from raftcore.course.grading.explaining_rules import ExerciseRules
 from raftcore.course.grading.first_difference import run_before_difference
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ServerId
@@ -75,8 +76,8 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
         switch_lab(lab, run, run.now_ms, playing=was_playing)
     else:
         text = (
-            f"Your {', '.join(rules)} behaves like Raft in the lab's current run, "
-            "so the lab shows another one, in which it does not."
+            f"Your {', '.join(rules)} behaved like Raft in the first run, "
+            "so the lab now shows another one, in which it does not."
         )
         # Unlike `switch_lab`, `show` leaves the user's cluster on its own run.
         lab.show(other_run, other_run.now_ms, playing=was_playing)
@@ -122,14 +123,14 @@ def _fork_for_try(cluster: Cluster) -> Cluster:
     at_ms = nextafter(difference.at_ms, 0.0) if difference else cluster.now_ms
     try:
         # Cluster.fork would round this time up to that of the difference.
-        fork = begin_fork(cluster, at_ms, reference=Rules())
+        fork = begin_fork(cluster, at_ms, reference=ExerciseRules())
         fork.run_to(at_ms)
     except RuleError:  # an earlier rule depends on a variable or a function that has changed since
         first_try_ms = next(
             (action.at_ms for action in cluster.scenario.actions if isinstance(action, SwapRules)),
             0.0,
         )
-        return cluster.fork(first_try_ms, reference=Rules())
+        return cluster.fork(first_try_ms, reference=ExerciseRules())
     return fork
 
 

@@ -119,7 +119,7 @@ def what_breaks(rules: Rules) -> Consequence:
     with unattended(), progress_callback(None) as show:
         try:
             search.run(show)
-            counterexample = search.shrink(show)
+            counterexample = search.shrink(show, (*HARMS, PROGRESS))
         except RuleError as error:
             hide_wrapper_frames(error)
             raise
@@ -131,6 +131,17 @@ def what_breaks(rules: Rules) -> Consequence:
     text = "\n".join(_harm_lines(counterexample.violation, cluster, search.config))
     is_stuck = counterexample.violation.property == PROGRESS
     return Consequence("stuck" if is_stuck else "unsafe", text, cluster)
+
+
+def find_harm(rules: Rules) -> Counterexample | None:
+    """The run with which `what_breaks` calls the rules unsafe, or None. Raises the same errors."""
+    search = _Search(rules)
+    with progress_callback(None) as show:
+        try:
+            search.run(show)
+            return search.shrink(show, HARMS)
+        finally:
+            show("")
 
 
 class _Search:
@@ -192,9 +203,11 @@ class _Search:
         for failure in filter(None, failures):
             self._failures[failure.violation.property].append((seed, failure))
 
-    def shrink(self, show: Callable[[str], object]) -> Counterexample | None:
+    def shrink(
+        self, show: Callable[[str], object], harms: tuple[str, ...]
+    ) -> Counterexample | None:
         """The shortest run with the most telling harm, made shorter still; None without harm."""
-        harm = next((harm for harm in (*HARMS, PROGRESS) if self._failures[harm]), None)
+        harm = next((harm for harm in harms if self._failures[harm]), None)
         if harm is None:
             return None
         seed, failure = min(self._failures[harm], key=lambda pair: pair[1].steps)

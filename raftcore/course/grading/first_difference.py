@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.exercise import Exercise, RecordedCall
+from raftcore.course.grading.explaining_rules import ExerciseRules
 from raftcore.course.grading.recorded_calls import case_of, recorded_config
 from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.fuzz.runs.random_run import RandomRun
@@ -44,7 +45,7 @@ def run_before_difference(exercise: Exercise, rules: Rules) -> Cluster | None:
         return None
     at_ms, scenario = difference
     cluster = Cluster.from_scenario(
-        scenario.until(at_ms), Rulebook(everywhere=rules, reference=Rules())
+        scenario.until(at_ms), Rulebook(everywhere=rules, reference=ExerciseRules())
     )
     cluster.run_to(max(0.0, at_ms - LEAD_MS))
     return cluster

@@ -15,6 +15,7 @@ from raftcore.consensus.state import NodeState
 from raftcore.course.grading.path_values import (
     PROGRESS_FIELDS,
     error_text,
+    field_path,
     state_fields,
     value_text,
 )
@@ -78,8 +79,10 @@ class PathLog:
         self.statements_run.add(node)
         statement = _RunningStatement(line)
         self._running.append(statement)
+        fields_before = self._fields
         try:
             yield
+            self._note_if_unchanged(node, line, fields_before)
             if isinstance(node, ast.For | ast.While) and not statement.pass_count:
                 self.note(line, "the loop did not run")
         except Exception as error:
@@ -113,6 +116,14 @@ class PathLog:
             self._errors[node] = error
             self.note(line, f"raised {error_text(error)}")
 
+    def _note_if_unchanged(self, node: ast.stmt, line: Line, fields_before: dict[str, str]) -> None:
+        """Note the value of a field that a statement such as `me.votes.add(…)` did not change."""
+        match node:
+            case ast.Expr(ast.Call(ast.Attribute(ast.Attribute(ast.Name(), name)))):
+                self._note_changes()
+                if name in fields_before and self._fields[name] == fields_before[name]:
+                    self.note(line, f"still {name}={self._fields[name] or '…'}")
+
     def _note_changes(self) -> None:
         if self._me is None or not self._running:
             return
@@ -125,6 +136,6 @@ class PathLog:
                 self.writers[name].add(line)
                 if name in PROGRESS_FIELDS:
                     self.writers["progress"].add(line)
-                self.note(line, f"now {name}={text or '…'}")
+                self.note(line, f"now {field_path(name)}={text or '…'}")
                 for loop_pass in self._passes():
                     loop_pass.has_changed_state = True

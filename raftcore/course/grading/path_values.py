@@ -28,13 +28,21 @@ _PLAIN_FIELDS = (
 def state_fields(me: NodeState) -> dict[str, str]:
     """The text of each field that the exercises are about."""
     fields = {name: value_text(getattr(me, name)) for name in _PLAIN_FIELDS}
-    terms = value_text([entry.term for entry in me.log.entries])
+    entries = me.log.entries
+    if len(entries) > MAX_ITEMS:  # the text leaves out the middle anyway
+        entries = [entries[0], *entries[-MAX_ITEMS:]]
+    terms = value_text([entry.term for entry in entries])
     fields["log"] = f"<terms {terms}, last index {me.log.last_index}>"
     fields["configuration"] = value_text(me.configuration)
     for name in PROGRESS_FIELDS:
         indexes = {peer: getattr(progress, name) for peer, progress in me.progress.items()}
         fields[name] = value_text(indexes)
     return fields
+
+
+def field_path(name: str) -> str:
+    """Where a field of `state_fields` is in a server's state."""
+    return f"progress[…].{name}" if name in PROGRESS_FIELDS else name
 
 
 def value_text(value: Any, depth: int = 0) -> str:

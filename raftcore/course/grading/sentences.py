@@ -11,9 +11,21 @@ from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.user_code.comparison import is_same
 from raftcore.user_code.difference_text import difference_text
-from raftcore.user_code.effects import Effects
+from raftcore.user_code.effects import DECREASED, NEXT_ABOVE_MATCH, Effects
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.wording import join_with_and
+
+ALWAYS_WRONG = {
+    DECREASED: (
+        "this index must stay at least as high as it was, even if a message arrives late",
+        "Figure 2",
+    ),
+    NEXT_ABOVE_MATCH: (
+        "next_index must be at least match_index + 1, even if a reply arrives late",
+        "this lab",
+    ),
+}
+"""The reason and its source for effects that are wrong in any call. They replace a criterion's."""
 
 
 def explain(criterion: Criterion | None, call: RecordedCall, actual: Effects, effect: str) -> str:
@@ -27,7 +39,19 @@ def explain(criterion: Criterion | None, call: RecordedCall, actual: Effects, ef
     return f"{difference}, because {reason_of(criterion, call)} ({criterion.section})."
 
 
-def is_explained(exercise: Exercise, call: RecordedCall, actual: Effects, effect: str) -> bool:
+def explaining_criterion(
+    exercise: Exercise, criterion: Criterion, call: RecordedCall, actual: Effects, effect: str
+) -> Criterion | None:
+    """The criterion with a reason that explains the wrong effect; None if it has none."""
+    if effect in ALWAYS_WRONG:
+        because, section = ALWAYS_WRONG[effect]
+        return replace(criterion, because=because, section=section)
+    if criterion.effects:
+        return criterion if effect in criterion.effects else None
+    return criterion if _is_explained(exercise, call, actual, effect) else None
+
+
+def _is_explained(exercise: Exercise, call: RecordedCall, actual: Effects, effect: str) -> bool:
     """Whether the reasons of the exercise's cases are about what differs in this effect."""
     if not exercise.explained_fields:
         return True

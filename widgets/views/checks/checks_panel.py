@@ -245,7 +245,7 @@ def violation_state(violation_report: ViolationReport, view: ClusterView) -> Vio
         state["difference"] = {
             "values": [list(row) for row in violation.values],
             "given": [list(row) for row in violation.given],
-            "error": violation.error,
+            "explanation": violation.error or violation.reason,
         }
     return state
 

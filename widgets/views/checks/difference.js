@@ -26,10 +26,10 @@ function makeTable(name, columns, rows) {
 }
 
 /** @param {RuleDifferenceState} difference */
-export function makeDifference({ values, given, error }) {
+export function makeDifference({ values, given, explanation }) {
   return [
     makeTable("rl-compared-values", CHECKS.comparedColumns, values),
-    html("p", { hidden: !error }, error),
+    html("p", { hidden: !explanation }, explanation),
     makeTable("rl-given-values", CHECKS.givenColumns, given),
   ];
 }

@@ -40,13 +40,13 @@ class RuleDifferenceState(TypedDict):
 
     Attributes:
         values: Rows of a name, the user's value and Raft's.
-        given: Rows of a field of the request and its value.
-        error: What the rule raised, or "".
+        given: Rows of a field of the state or the request, and its value.
+        explanation: What the rule raised, or why Raft behaves as it does, or "".
     """
 
     values: list[list[str]]
     given: list[list[str]]
-    error: str
+    explanation: str
 
 
 class ViolationState(TypedDict):

@@ -1,0 +1,90 @@
+"""Reference rules that explain a difference in a run as the grade does."""
+
+from functools import cache
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore.consensus.state import NodeState
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.course.grading.exercises import EXERCISES
+from raftcore.course.grading.path_listing import attributes_read, shown_state
+from raftcore.course.grading.recorded_calls import case_of
+from raftcore.course.grading.sentences import explaining_criterion, reason_of
+from raftcore.user_code.comparison import Explain, ExplainingRules, Explanation, differences
+from raftcore.user_code.effects import Effects
+from raftcore.user_code.rulebook import RAFT
+
+
+class ExerciseRules(ExplainingRules, frozen=True):
+    """Raft's own rules, with the reasons of the exercises."""
+
+    def explainer(self, name: str, arguments: tuple[Any, ...]) -> Explain:
+        # As in grading, a teacher's exercise replaces the built-in one for the same rule.
+        exercise = {exercise.rule: exercise for exercise in EXERCISES.values()}.get(name)
+        if exercise is None:
+            return lambda _expected, _actual: Explanation()
+        return _Call(exercise, arguments).explain
+
+
+def rules_for_mistake(
+    exercise: Exercise, wrong_call: RecordedCall, wrong_effect: str
+) -> ExplainingRules:
+    """Raft's own rules, as a reference that reports only the mistake of this call.
+
+    That is the same wrong effect in the same case of the rule. The effect "raised" is an error.
+    """
+    wrong_case = case_of(exercise, wrong_call)
+
+    class OneMistake(ExplainingRules, frozen=True):
+        def explainer(self, name: str, arguments: tuple[Any, ...]) -> Explain:
+            call = _Call(exercise, arguments)
+
+            def explain(expected: Effects, actual: Effects) -> Explanation | None:
+                effects = ["raised"] if "raised" in actual else differences(expected, actual)
+                if call.case != wrong_case or wrong_effect not in effects:
+                    return None
+                return call.explain(expected, actual, wrong_effect)
+
+            return explain
+
+    return OneMistake()
+
+
+@cache
+def _attributes_of(rule: str) -> frozenset[str]:
+    return attributes_read(getattr(RAFT, rule))
+
+
+class _Call:
+    """What the exercise says about a call, as of the moment before the call."""
+
+    def __init__(self, exercise: Exercise, arguments: tuple[Any, ...]) -> None:
+        me, *request = arguments
+        self._exercise = exercise
+        self._call = RecordedCall(me, next(iter(request), None), {}, 0, frozenset())
+        self._state: tuple[tuple[str, str], ...] = ()
+        self.case = case_of(exercise, self._call)
+        self._reasons: dict[Criterion, str] = {}
+        """For the call's case, and each criterion that judges some of its effects."""
+        if isinstance(me, NodeState):
+            fields = shown_state(me, _attributes_of(exercise.rule))
+            self._state = tuple((f"me.{name}", text) for name, text in fields.items())
+        if self.case is None:
+            return
+        for criterion in exercise.criteria:
+            if criterion is self.case or (criterion.effects and criterion.applies(self._call)):
+                self._reasons[criterion] = reason_of(criterion, self._call)
+
+    def explain(self, expected: Effects, actual: Effects, effect: str = "") -> Explanation:
+        """Explain this effect, or by default the first wrong one."""
+        if self.case is None or "raised" in actual or "raised" in expected:
+            return Explanation(state=self._state)
+        effect = effect or next(differences(expected, actual))
+        criterion = next((other for other in self._reasons if effect in other.effects), self.case)
+        call = replace(self._call, expected=expected)
+        source = explaining_criterion(self._exercise, criterion, call, actual, effect)
+        if source is None:
+            return Explanation(state=self._state)
+        reason = self._reasons.get(source, source.because)
+        return Explanation(f"Raft does that because {reason} ({source.section}).", self._state)

@@ -174,8 +174,8 @@ def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
         )
     if not is_snapshot_data(snapshot.data):
         return (
-            f"{action} a snapshot whose data is not from the state machine; use the data "
-            "from the server or from a leader"
+            f"{action} a snapshot whose data can't be read; it must be the whole data of one "
+            "snapshot, with all its pieces in order"
         )
     return ""
 

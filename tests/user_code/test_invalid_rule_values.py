@@ -81,7 +81,7 @@ MISTAKES = {
     "no log": (writes("log", None), "me.log = None.* Log"),
     "a snapshot of junk": (
         takes(b"junk"),
-        "me.snapshot.*data .*state machine",
+        "me.snapshot.*data .*whole data",
     ),
     "a snapshot of the future": (
         takes(b"", ahead=99),

@@ -115,7 +115,7 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
         (
             follower,
             put(installed_snapshot=replace(SNAPSHOT, data=b"")),
-            "installed a snapshot … data … state machine",
+            "installed a snapshot … data … whole data",
         ),
         (follower, lambda me: me.log.append(Entry(None)), "wrote Entry(term=None"),  # type: ignore[arg-type]
         (follower, lambda me: me.log.entries.append(Entry(2)), LOG_ADVICE),

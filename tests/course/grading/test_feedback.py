@@ -2,6 +2,7 @@
 
 import re
 from functools import cache
+from itertools import product
 
 import pytest
 from helpers.samples import sample
@@ -14,9 +15,10 @@ from raftcore import Rules
 from raftcore.checks.violation import RuleDifference
 from raftcore.course.exams.harm_runs import HARMS
 from raftcore.course.grading import EXERCISES, grade
+from raftcore.course.grading.explaining_rules import rules_for_mistake
 from raftcore.course.grading.first_difference import run_before_difference
 from raftcore.course.grading.grade import Comparison
-from raftcore.course.grading.recorded_calls import recorded_calls
+from raftcore.course.grading.recorded_calls import case_of, recorded_calls
 from raftcore.course.grading.solution import Solution
 
 pytestmark = pytest.mark.slow
@@ -86,6 +88,20 @@ def test_of_two_mistakes_the_report_and_its_run_show_the_costlier() -> None:
     difference = report.counterexample.cluster().rule_difference
     assert isinstance(difference, RuleDifference)
     assert "the later term wins" in difference.reason
+
+
+def test_the_run_passes_over_another_mistake_with_the_same_effect() -> None:
+    exercise = EXERCISES["01"]
+    change = (vote_texts.BEHIND, f"not ({vote_texts.BEHIND})")
+    solution = Solution(exercise, function_of("01", changed(vote_texts.SOURCE, change)))
+    mistakes = Comparison(exercise, solution).first_wrong_calls.values()
+    assert len(mistakes) > 1
+    for mistake, other in product(mistakes, repeat=2):
+        reference = rules_for_mistake(exercise, mistake.call, mistake.effect)
+        explain = reference.explainer(exercise.rule, other.call.arguments)
+        is_same_case = case_of(exercise, other.call) == case_of(exercise, mistake.call)
+        if mistake is other or not is_same_case:
+            assert bool(explain(other.call.expected, other.actual)) == is_same_case
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ import pytest
 from raftcore import PRODUCTION, Cluster
 from raftcore.course.predictions import QUESTIONS, Prediction
 from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several, feedback
+from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import RoleChanged
 
 TIMEOUTS = "Which election timeouts elect a first leader soonest?"
@@ -39,10 +40,23 @@ def test_the_given_answer_is_named_and_explained_before_the_correct_one(text: st
         assert answer.solution in correction
         if isinstance(answer, Choice) and " " in answer.right:
             assert answer.right not in remark
+        if isinstance(answer, Order):
+            early, late = re.findall("“(.+?)”", remark)[:2]
+            assert given.index(early) < given.index(late)
+            assert answer.right.index(late) < answer.right.index(early)
         sentences = re.split(r"(?<=\.) ", remark)
         patterns = [re.sub(r"S\d", "", sentence, count=1) for sentence in sentences]
         patterns = [pattern for pattern in patterns if "The same holds" not in pattern]
         assert len(set(patterns)) == len(patterns), remark
+
+
+@pytest.mark.parametrize("text", [text for text in QUESTIONS if "next leader" in text])
+def test_a_question_about_the_next_leader_is_shown_up_to_its_election(text: str) -> None:
+    prediction = Prediction(text, seed=1)
+    first = prediction.key_events[0]
+    assert isinstance(first, RoleChanged)
+    assert first.role is Role.LEADER
+    assert first.at_ms >= prediction.at_ms
 
 
 def test_servers_with_the_same_explanation_share_it_and_are_all_named() -> None:

@@ -1,16 +1,36 @@
-"""Follows a lab's instructions in the Lab that its cell opens, which stops where it really does."""
+"""Follows a lab's instructions in the Lab that its cell opens, which stops where it really does.
+
+A walk is a test that follows the clicks of a "Do", and asserts the facts that the text promises:
+
+    student = Student(experiment(LAB, 2))
+    student.step_until(lambda: student.leaders)
+    assert student.sentence == Mentions("S1 … term 2")
+
+tests/labs/conftest.py repeats each walk as the slow case `[second_try]`. A walk needs no mark: it
+is enough that the test, or a function or fixture of its file that it uses, names `Student`. In the
+repeat, the code runs twice as the same cell. After each run, every question that it has asked gets
+a wrong answer and "Show it". So if a part's question has a cell of its own, pass that code too.
+"""
 
 from collections.abc import Callable
+from contextlib import chdir
+from tempfile import TemporaryDirectory
 from typing import Any
 from unittest.mock import patch
+from uuid import uuid4
 
 import pytest
 
+from raftcore.course.predictions.answers import Answer, Choice, Number, Order
 from raftcore.trace.view import ClusterView
+from widgets.course.prediction.prediction_widget import PredictionWidget
+from widgets.jupyter import cell_outputs
 from widgets.play import player
 from widgets.play.pacer import start_pacer
 from widgets.play.player_commands import handle_command
-from widgets.views.narration.sentences import narrate
+from widgets.views.base import View
+from widgets.views.narration.narration import NarrationLine
+from widgets.views.status.status_line import StatusLine
 
 MOST_STEPS = 12
 MOST_STOPS = 6
@@ -24,12 +44,31 @@ on_any_machine = pytest.mark.parametrize("slice_ms", [1.0, 5.0])
 class Student:
     """Runs a cell, and clicks in its lab. Time passes only in the methods that play or step."""
 
+    is_second_try = False
+    """Set by tests/labs/conftest.py."""
+
     def __init__(self, code: str, slice_ms: float = 1.0) -> None:
         names: dict[str, Any] = {}
         with patch.object(player, "start_pacer", lambda _: start_pacer(lambda _: None)):
-            exec(code, names)
+            if self.is_second_try:
+                _run_twice_with_wrong_answers(code, names)
+            else:
+                exec(code, names)
         self._player: player.Player = names["lab"]._player
         self._slice_ms = slice_ms
+
+    @property
+    def sentence(self) -> str:
+        """What the row below the toolbar says: a violation, else the narration, else the status.
+
+        This is the order of js/sentence_row.js. Any other notice is a toast: see `notice`.
+        The note of a recipe that was chosen in the menu counts as closed.
+        """
+        self._player.publish()
+        status = self._state_of(StatusLine)
+        if status["notice_summary"]:
+            return str(status["notice"])
+        return str(self._state_of(NarrationLine)["text"] or status["text"])
 
     @property
     def violated(self) -> set[str]:
@@ -78,8 +117,7 @@ class Student:
         sentences = []
         while not is_seen():
             self.click("NextNotable")
-            moment = self._player.playhead.moments[0]
-            sentences.append(narrate(moment.branch.run.trace, moment.position).text)
+            sentences.append(self.sentence)
             assert len(sentences) <= MOST_STEPS
         return sentences
 
@@ -109,3 +147,39 @@ class Student:
             assert self._player.playing, f"the lab has stopped early: {self.notice}"
             assert self.view.at_ms < end_ms, f"it has not happened within {LONGEST_WAIT_MS} ms"
             self._player.advance(self._slice_ms)
+
+    def _state_of(self, kind: type[View]) -> dict[str, Any]:
+        observers = self._player.playhead.main.observers
+        return next(view.state for view in observers if isinstance(view, kind))
+
+
+def _run_twice_with_wrong_answers(code: str, names: dict[str, Any]) -> None:
+    cell = uuid4().hex
+    with TemporaryDirectory() as folder, chdir(folder):  # for the saved answers
+        for execution in ("first", "second"):
+            with patch.object(cell_outputs, "current_execution", return_value=(cell, execution)):
+                exec(code, names)
+            for output in cell_outputs.all_outputs():
+                if isinstance(output, PredictionWidget) and output._cell == cell:
+                    _answer_wrongly_and_show(output)
+
+
+def _answer_wrongly_and_show(question: PredictionWidget) -> None:
+    if question.prediction.given is None:  # the second run restores the saved answer
+        given = _wrong_answer(question.prediction.answer)
+        question._handle({"type": "CommitAnswer", "given": given})
+    assert not question._view.notice, question._view.notice
+    assert not question.prediction.is_right
+    if question._view.state["can_show"]:
+        question._handle({"type": "ShowContinuation"})
+        assert not question._view.notice, question._view.notice
+
+
+def _wrong_answer(answer: Answer) -> object:
+    if isinstance(answer, Number):
+        return 1_000_000
+    if isinstance(answer, Order):
+        return list(reversed(answer.right))
+    if isinstance(answer, Choice):
+        return next(option for option in answer.options if option != answer.right)
+    return [option for option in answer.options if option not in answer.right] or [answer.right[0]]

@@ -10,6 +10,10 @@ tests/labs/conftest.py repeats each walk as the slow case `[second_try]`. A walk
 is enough that the test, or a function or fixture of its file that it uses, names `Student`. In the
 repeat, the code runs twice as the same cell. After each run, every question that it has asked gets
 a wrong answer and "Show it". So if a part's question has a cell of its own, pass that code too.
+
+A docked lab pauses when a later cell shows a question or another lab, but it stays on the screen.
+Where its picture contradicts a later cell or gives an answer away, only the notebook can know:
+that cell docks its own cluster or calls `lab.remove()`, or the question comes before the lab.
 """
 
 from collections.abc import Callable

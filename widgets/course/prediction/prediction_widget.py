@@ -17,7 +17,7 @@ from widgets.course.prediction.prediction import PredictionView
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, VBox, close_widgets, place
 from widgets.jupyter.unsendable import Unsendable
-from widgets.lab import Lab, has_run
+from widgets.lab import Lab, has_run, pause_labs_docked_by_other_cells
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.frame_source import without_fates
@@ -132,6 +132,7 @@ class PredictionWidget(Unsendable, VBox):
 
     def _ipython_display_(self) -> None:
         """Display the question, and a static picture that is hidden while a kernel runs."""
+        pause_labs_docked_by_other_cells()
         display(super()._repr_mimebundle_() | {"text/plain": repr(self.prediction)}, raw=True)
         if not self.prediction.question.in_words:
             StaticOutput(moment_svg, "The situation").display(without_fates(self.prediction.view))

@@ -4,7 +4,7 @@ from typing import Any
 
 from raftcore.trace.run import Run
 from widgets.play.frame import Frame
-from widgets.play.notable_events import NotableEvents
+from widgets.play.notable_events import STEP_ONLY_KINDS, NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.thinning import thinned
 from widgets.views.narration.narration import narration_of, narration_span_ms, stays_until_next
@@ -18,7 +18,8 @@ def narrations_of(
     run: Run, notable_events: NotableEvents, check_report: CheckReport
 ) -> list[dict[str, Any]]:
     """The sentences, each with its times and the servers and log entry that it is about."""
-    events = sorted(notable_events.all(), key=lambda event: event.position)
+    events = [event for event in notable_events.all() if event.kind not in STEP_ONLY_KINDS]
+    events.sort(key=lambda event: event.position)
     thinned_events = thinned(
         events, MAX_SENTENCES, lambda event: event.at_ms, lambda event: {event.kind: event.at_ms}
     )

@@ -17,9 +17,12 @@ from raftcore.trace.faults import FAULT_EVENTS, FaultTracker
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, LeadershipTracker
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import actions, events
-from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId
+from raftcore.vocabulary.basic_types import ClientId, FollowerState, Index, Role, ServerId, Term
+from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -27,6 +30,7 @@ from raftcore.vocabulary.messages import (
     ClientRequest,
     RequestVoteReply,
 )
+from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 from widgets.play.message_meaning import is_refusal_without_reason
 from widgets.play.run_checker import ViolationReport
@@ -48,11 +52,19 @@ NotableKind: TypeAlias = Literal[
     "snapshot",
     "membership",
     "violation",
+    "vote",
+    "answer",
+    "retreat",
 ]
 """If an event has two kinds, the one that comes first in this list is used."""
 
+STEP_ONLY_KINDS: frozenset[NotableKind] = frozenset({"vote", "answer", "retreat"})
+"""Steps stop at these, but they are not narrated while the lab plays.
+
+Each comes a few milliseconds after another notable event, whose sentence it would cut short.
+"""
+
 KINDS: dict[type[Event], NotableKind] = {
-    events.Invoked: "request",
     events.ReadServed: "read",
     events.LogTruncated: "truncation",
     events.Restarted: "action",
@@ -78,6 +90,8 @@ MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.Tr
 
 ROUTINE_EVENTS = frozenset({events.TimerSet, events.Synced, events.Applied, events.QuorumHeard})
 """Frequent events that are never notable. Skipping them first makes Undo faster."""
+
+LOG_EVENTS = frozenset({events.EntriesAppended, events.ProgressChanged, events.Committed})
 
 CATCH_UP_EVENTS = frozenset(
     {
@@ -209,10 +223,41 @@ class _Retries(Struct):
             del self.awaited[delivery.target]
 
 
+class _Votes(Struct):
+    """Finds the votes that a candidate needs, and the first refusals because a vote is taken."""
+
+    configurations: dict[ServerId, Configuration]
+    supporters: dict[ServerId, tuple[Term, set[ServerId]]] = field(default_factory=dict)
+    """For each candidate, the term of its latest election and who has voted for it."""
+    refused_terms: dict[bool, Term] = field(default_factory=dict)
+    """The term of the latest refusal, by whether the server was a rival of the candidate."""
+
+    def record_vote(self, vote: events.VoteGranted) -> bool:
+        """Record a vote, and return whether it is for another server that lacked a majority."""
+        term, voters = self.supporters.get(vote.candidate, (0, set()))
+        if vote.term < term:
+            return False
+        if vote.term > term:
+            voters = {vote.candidate}
+            self.supporters[vote.candidate] = (vote.term, voters)
+        configuration = self.configurations.get(vote.candidate)
+        had_majority = configuration is not None and is_quorum(configuration, voters)
+        is_new = vote.server not in voters
+        voters.add(vote.server)
+        return is_new and not had_majority
+
+    def record_refusal(self, term: Term, *, is_rival: bool) -> bool:
+        """Record that a server has already voted, and return whether it is the first such case."""
+        is_first = self.refused_terms.get(is_rival) != term
+        self.refused_terms[is_rival] = term
+        return is_first
+
+
 class _Context(Struct):
     """The state from earlier events that decides whether the next event is notable."""
 
     faults: FaultTracker
+    votes: _Votes
     leaderships: LeadershipTracker = field(default_factory=LeadershipTracker)
     non_followers: set[ServerId] = field(default_factory=set)
     retries: _Retries = field(default_factory=_Retries)
@@ -220,6 +265,12 @@ class _Context(Struct):
     """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
     received: dict[ServerId, Index] = field(default_factory=dict)
     """For each server, the prevLogIndex of the latest AppendEntries that reached it."""
+    refusal_arrival: tuple[ServerId, ServerId, float] | None = None
+    """The leader, the follower and the time of the latest refused AppendEntries' reply."""
+    awaiting_piece: set[ServerId] = field(default_factory=set)
+    """The followers that are being sent a snapshot, and have no piece of it yet."""
+    reads: dict[ClientId, Index] = field(default_factory=dict)
+    """For each client that is reading, the highest committed index when it began."""
     inherited: _InheritedEntries = field(default_factory=_InheritedEntries)
     write: _LatestWrite = field(default_factory=_LatestWrite)
     catch_ups: _CatchUps = field(default_factory=_CatchUps)
@@ -236,11 +287,14 @@ class NotableEvents(TraceReader[_Savepoint]):
     Besides the types in KINDS, these are notable:
 
     - Each change of role, and each new election (Figure 4).
-    - A client's retry after a timeout.
-    - Refusals: of a vote, of a client that is redirected to the leader, and of AppendEntries (only
-      the first of several equal ones in a row).
-    - Four events of a write: the request, the leader's entry, the commit that answers the client,
-      and the first follower that applies it.
+    - The votes for a candidate, up to the one that makes a majority.
+    - A client's request, its retry after a timeout, and its answer.
+    - Refusals: of a vote, of a client that is redirected to the leader, and of AppendEntries. Of
+      several equal ones, only the first.
+    - A leader's retreat to an earlier entry after a refusal, or its switch to a snapshot and the
+      arrival of the first piece.
+    - Three events of a write: the leader's entry, the commit that answers the client, and the first
+      follower that applies it.
     - Copies and commits of entries that a leader has from earlier terms (§5.4.2).
     - Catching up: a follower gets entries that it had refused or that are already committed, or a
       restarted server rebuilds its store.
@@ -253,7 +307,8 @@ class NotableEvents(TraceReader[_Savepoint]):
             kind: [] for kind in get_args(NotableKind)
         }
         first = trace.view_after(0)
-        self._context = _Context(FaultTracker(first.servers, first.config))
+        votes = _Votes({name: server.configuration for name, server in first.servers.items()})
+        self._context = _Context(FaultTracker(first.servers, first.config), votes)
         self._has_nodes = first.known < Facts.ALL
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
@@ -294,14 +349,22 @@ class NotableEvents(TraceReader[_Savepoint]):
                     context.retries.record_reply(event, event.message)
                 elif type(event.message) is AppendEntries:
                     context.received[event.target] = event.message.prev_log_index
+                elif type(event.message) is AppendEntriesReply:
+                    if not event.message.success:
+                        context.refusal_arrival = (event.target, event.source, event.at_ms)
+                elif type(event.message) is InstallSnapshot:
+                    self._add_first_piece(event, event.message, position)
                 continue
             if type(event) in LEADERSHIP_EVENTS:
                 self._absorb_role(event, position)
-            kind = (
-                KINDS.get(type(event))
-                or self._absorb_cluster_event(event)
-                or self._absorb_log_event(event, position)
-            )
+            if type(event) in LOG_EVENTS:
+                kind = self._absorb_log_event(event, position)
+            else:
+                kind = (
+                    KINDS.get(type(event))
+                    or self._absorb_client_event(event)
+                    or self._absorb_cluster_event(event)
+                )
             if type(event) in CATCH_UP_EVENTS:
                 catches_up = context.catch_ups.absorb(event, context.leaderships.current)
                 if catches_up and not kind:
@@ -341,10 +404,29 @@ class NotableEvents(TraceReader[_Savepoint]):
         if fault not in self._by_kind["fault"][-1:]:
             self._by_kind["fault"].append(fault)
 
+    def _absorb_client_event(self, event: Event) -> NotableKind | None:
+        """Track reads, and return the event's kind if it is notable."""
+        context = self._context
+        if type(event) is events.Invoked:
+            if type(event.command) is Get:
+                context.reads[event.client] = context.inherited.committed
+            return "request"
+        if type(event) is events.Completed:
+            committed = context.reads.pop(event.client, 0)
+            may_be_stale = event.ok and event.index < committed and not self._has_nodes
+            return "read" if may_be_stale else "answer"
+        return None
+
     def _absorb_cluster_event(self, event: Event) -> NotableKind | None:
-        """Track refusals, and return the event's kind if it is notable."""
+        """Track votes and refusals, and return the event's kind if it is notable."""
         context = self._context
         match event:
+            case events.VoteGranted():
+                return "vote" if context.votes.record_vote(event) else None
+            case events.VoteDenied(pre_vote=False, reason=Reason.ALREADY_VOTED):
+                is_rival = event.server in context.non_followers
+                is_first = context.votes.record_refusal(event.term, is_rival=is_rival)
+                return "refusal" if is_first else None
             case events.VoteDenied(pre_vote=False):
                 return "refusal"
             case events.AppendRefused(server=server, prev_log_index=prev_log_index) if (
@@ -352,10 +434,9 @@ class NotableEvents(TraceReader[_Savepoint]):
             ):
                 context.refused[server] = prev_log_index
                 return "refusal"
-            case events.ConfigurationChanged(server=server, index=index) if (
-                index and server in context.leaderships.current
-            ):
-                return "membership"
+            case events.ConfigurationChanged(server=server, index=index):
+                context.votes.configurations[server] = event.configuration
+                return "membership" if index and server in context.leaderships.current else None
             case events.Acted(action=action) if not isinstance(action, QUIET_ACTIONS):
                 return "membership" if isinstance(action, MEMBERSHIP_ACTIONS) else "action"
         return None
@@ -372,6 +453,12 @@ class NotableEvents(TraceReader[_Savepoint]):
                 return "copy" if is_client_command else None
             case events.ProgressChanged(follower=follower, match_index=index):
                 copies_inherited = context.inherited.record_copy(follower, index)
+                if event.state is FollowerState.SNAPSHOT:
+                    context.awaiting_piece.add(follower)
+                    return "snapshot"
+                if context.refusal_arrival == (event.server, follower, event.at_ms):
+                    context.refusal_arrival = None
+                    return "retreat"
                 return "copy" if copies_inherited else None
             case events.Committed(server=server, index=index) if (
                 server in context.leaderships.current
@@ -398,6 +485,16 @@ class NotableEvents(TraceReader[_Savepoint]):
             context.refused[send_event.source] = prev_log_index
         self._by_kind["refusal"].append(NotableEvent(position, send_event.at_ms, "refusal"))
 
+    def _add_first_piece(
+        self, delivery: events.MessageDelivered, piece: InstallSnapshot, position: int
+    ) -> None:
+        awaiting_piece = self._context.awaiting_piece
+        if delivery.target not in awaiting_piece or piece.offset or not piece.data:
+            return
+        awaiting_piece.remove(delivery.target)
+        if not piece.done:  # The only piece is notable when it is installed.
+            self._by_kind["snapshot"].append(NotableEvent(position, delivery.at_ms, "snapshot"))
+
     def _add_retry(
         self, send_event: events.MessageSent, request: ClientRequest, position: int
     ) -> None:
@@ -420,10 +517,12 @@ class NotableEvents(TraceReader[_Savepoint]):
             self._by_kind["commit"].append(commit)
             context.write.answered_index = context.inherited.committed
 
-    def before(self, position: int) -> NotableEvent | None:
-        """The latest notable event before this position of the trace; None if there is none."""
+    def before(self, position: int, omitted: Container[NotableKind] = ()) -> NotableEvent | None:
+        """The latest notable event before this position, of a kind that is not omitted; or None."""
         candidates = []
-        for notables in self._by_kind.values():
+        for kind, notables in self._by_kind.items():
+            if kind in omitted:
+                continue
             index = bisect_left(notables, position, key=_position)
             if index > 0:
                 candidates.append(notables[index - 1])

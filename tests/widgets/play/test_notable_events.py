@@ -37,10 +37,10 @@ def with_leader(size: int = 3) -> Cluster:
     return cluster
 
 
-ELECTED = ["election", "election"]
-"""A server has become a candidate, and then the leader."""
+ELECTED = ["election", "vote", "election"]
+"""One of three servers has become a candidate, got a vote, and become the leader."""
 
-WRITTEN = ["copy", "commit", "apply"]
+WRITTEN = ["copy", "commit", "answer", "apply"]
 
 
 def test_an_election_the_steps_of_a_write_and_a_crash_are_notable():
@@ -164,13 +164,13 @@ def test_steps_go_through_the_notable_events_in_both_directions():
     cluster.submit("SET x 1")
     cluster.run_for(200)
     cluster.run_for(500)
-    *_, commit, applied = all_of(cluster)
+    *_, answer, applied = all_of(cluster)
     head = Playhead(cluster)
     moments = []
     for step in (head.previous_notable, head.previous_notable, head.next_notable):
         step()
         moments.append(head.shown_ms)
-    assert moments == [applied.at_ms, commit.at_ms, applied.at_ms]
+    assert moments == [applied.at_ms, answer.at_ms, applied.at_ms]
     for _ in all_of(cluster):
         head.previous_notable()
     assert head.shown_ms == 0.0
@@ -179,7 +179,7 @@ def test_steps_go_through_the_notable_events_in_both_directions():
 def test_the_next_step_lets_a_cluster_continue_until_something_notable_happens():
     cluster = Cluster(size=3, seed=2)
     head = Playhead(cluster)
-    for place in range(2):
+    for place in range(len(ELECTED)):
         head.next_notable()
         assert head.shown_ms == cluster.now_ms == all_of(cluster)[place].at_ms
     assert cluster.view.leaders
@@ -200,8 +200,8 @@ def test_a_step_too_many_is_no_error_and_does_not_jump_to_a_distant_timer():
 
 def test_a_recording_ends():
     head = Playhead(recorded(with_leader()))
-    head.next_notable()
-    head.next_notable()
+    for _ in ELECTED:
+        head.next_notable()
     assert not head.next_notable()
 
 

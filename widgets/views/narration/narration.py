@@ -7,6 +7,7 @@ from raftcore.checks.violation import RuleDifference
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
+from widgets.play.notable_events import STEP_ONLY_KINDS
 from widgets.play.run_checker import ViolationReport
 from widgets.text.cluster_status import why_no_quorum
 from widgets.text.error_text import violation_text
@@ -86,7 +87,7 @@ def narrated_position(frame: Frame) -> int:
     """
     if frame.is_paused_at_event:
         return frame.position
-    event = frame.notable_events.before(frame.position)
+    event = frame.notable_events.before(frame.position, STEP_ONLY_KINDS)
     # Take the later of the user's last step and the last notable event.
     return max(frame.paused_position, frame.trace.position_at(event.at_ms) if event else 0)
 

@@ -108,6 +108,9 @@ def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: C
         assert f"{led.leader} leads term" in line.state["text"]
         handle_command(player, {"type": "PreviousNotable"})
         player.publish()
+        assert line.state["text"] == Mentions(f"votes for {led.leader} … majority")
+        handle_command(player, {"type": "PreviousNotable"})
+        player.publish()
         assert line.state["text"] == Mentions(f"{led.leader} … candidate")
         handle_command(player, {"type": "PreviousNotable"})
         player.publish()

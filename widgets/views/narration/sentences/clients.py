@@ -13,7 +13,7 @@ from widgets.text.format import clip
 from widgets.views.narration.sentences.moment import EventContext, Narration
 
 READS = {
-    ReadMode.LEASE: "at once, since its lease has not ended. Thesis 6.4.1",
+    ReadMode.LEASE: "at once, since its lease has not ended by its own clock. Thesis 6.4.1",
     ReadMode.STALE: "from its own store, which may be out of date. Thesis 6.4",
 }
 """How a server answers a read of this mode."""
@@ -21,16 +21,21 @@ READS = {
 
 def completed(event: events.Completed, context: EventContext) -> Narration:
     """A client knows the outcome of its command, or has given up."""
+    return Narration(f"{_outcome_text(event, context)} §8", (event.client,))
+
+
+def _outcome_text(event: events.Completed, context: EventContext) -> str:
     command = command_text(event.command, 18)
     if event.ok is None:
         if event.attempts == 0:
             reason = f"it could not open a session, and never sent “{command}”"
         else:
             reason = f"nobody told it whether “{command}” was carried out"
-        text = f"{event.client} gives up after {event.latency_ms:,.0f} ms: {reason}. §8"
+        text = f"{event.client} gives up after {event.latency_ms:,.0f} ms: {reason}."
     elif isinstance(event.command, Get):
         value = "has no value" if event.value is None else f"is {value_text(event.value, 30)}"
-        text = f"{event.client} is told that {key_text(event.command.key)} {value}. §8"
+        warning = _stale_text(event, event.command.key, context)
+        text = f"{event.client} is told that {key_text(event.command.key)} {value}.{warning}"
     else:
         outcome = "was carried out" if event.ok else "failed and changed nothing"
         if isinstance(event.command, Call) and event.value is not None:
@@ -38,20 +43,41 @@ def completed(event: events.Completed, context: EventContext) -> Narration:
                 outcome = f"returned {value_text(event.value, 40)}"
             elif event.value:
                 outcome += f": {clip(event.value, 40)}"
-        text = f"{event.client} is told that “{command}” {outcome}. §8"
-    return Narration(text, (event.client,))
+        text = f"{event.client} is told that “{command}” {outcome}."
+    return text
+
+
+def _stale_text(event: events.Completed, key: str, context: EventContext) -> str:
+    """A sentence on a write that was applied before this read began, and that it misses; or ""."""
+    servers = context.after.servers.values()
+    # Another Raft need not report the index of a read.
+    if not event.ok or any(server.node for server in servers):
+        return ""
+    if all(server.last_applied <= event.index for server in servers):  # saves the search below
+        return ""
+    trace = context.moment.trace
+    start = trace.view_after(trace.position_before(event.at_ms - event.latency_ms))
+    newest = max(start.servers.values(), key=lambda server: server.last_applied)
+    value = newest.encoded_store.get(key)
+    if newest.last_applied <= event.index or value == event.value:
+        return ""
+    change = "removed it" if value is None else f"set it to {value_text(value, 30)}"
+    return f" That is stale: {newest.id} had {change} before {event.client} asked."
 
 
 def invoked(event: events.Invoked, context: EventContext) -> Narration:
+    """A client begins a command, often at the time at which its previous one is answered."""
+    answer = context.moment.answer_before(context.position, event.client)
+    opening = f"{_outcome_text(answer, context)} Then " if answer else ""
     request = next(iter(context.later(events.MessageSent, event.client)), None)
     command = command_text(event.command, 18)
     if request is None:
-        return Narration(f"{event.client} wants to {command}. §8", (event.client,))
+        return Narration(f"{opening}{event.client} wants to {command}. §8", (event.client,))
     if isinstance(request.message, ClientRequest) and request.message.command == OpenSession():
         text = f"{event.client} wants to {command}, and first asks {request.target} for a session."
     else:
         text = f"{event.client} asks {request.target} to {command}."
-    return Narration(f"{text} §8", (event.client, request.target), request.id)
+    return Narration(f"{opening}{text} §8", (event.client, request.target), request.id)
 
 
 def retried(event: events.MessageSent, context: EventContext) -> Narration | None:

@@ -75,6 +75,17 @@ def delivered(event: events.MessageDelivered, context: EventContext) -> Narratio
     )
 
 
+def first_piece(event: events.MessageDelivered, context: EventContext) -> Narration | None:
+    """The first piece of a snapshot matters more than the leader or the term that it reveals."""
+    if isinstance(event.message, InstallSnapshot) and _is_first_of_several(event.message):
+        return delivered(event, context)
+    return None
+
+
+def _is_first_of_several(piece: InstallSnapshot) -> bool:
+    return bool(piece.data) and piece.offset == 0 and not piece.done
+
+
 def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
     source = event.source
     target = event.target
@@ -115,6 +126,9 @@ def _snapshot_arrival(
             return f"{target} refuses {source}'s snapshot, since term {piece.term} is over."
         if index <= receiver.commit_index:
             return f"{target} ignores {source}'s snapshot: it has already committed entry {index}."
+    if _is_first_of_several(piece):
+        size = counted(len(piece.data), "byte")
+        return f"The first piece of {source}'s snapshot reaches {target}: {size}."
     return f"A piece of {source}'s snapshot reaches {target}."
 
 
@@ -144,9 +158,6 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
     match reply:
         case AppendEntriesReply(success=True, match_index=match) if progress and match:
             return f"{leader} learns that {follower}'s log matches its own up to entry {match}."
-        case AppendEntriesReply(success=False) if progress:
-            next_step = f"goes back to entry {progress.next_index}"
-            return f"{leader} learns that {follower} refused its message, and {next_step}."
         case AppendEntriesReply(success=False) | InstallSnapshotReply(reason=Reason.STALE_TERM):
             return f"{leader} learns that {follower} refused its message."
         case InstallSnapshotReply(installed=True, last_included_index=index):

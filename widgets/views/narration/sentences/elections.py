@@ -11,6 +11,7 @@ from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
 from raftcore.vocabulary.messages import RequestVote
+from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import join_with_and
 from widgets.text.events import vote_refusal_text
@@ -160,10 +161,31 @@ def _timeouts_text(names: tuple[ServerId, ...]) -> str:
 def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | None:
     if event.candidate == event.server:
         return None
-    return Narration(
-        f"{event.server} votes for {event.candidate} in term {event.term}. §5.2",
-        (event.server, event.candidate),
-    )
+    text = f"{event.server} votes for {event.candidate} in term {event.term}."
+    if count := _deciding_count(event, context):
+        text += f" That makes a majority ({count}), which {event.candidate} does not know yet."
+    return Narration(f"{text} §5.2", (event.server, event.candidate))
+
+
+def _deciding_count(event: events.VoteGranted, context: EventContext) -> str:
+    """The count, such as "3 of 5", if this vote completes a candidate's majority; or else ""."""
+    candidate = context.after.servers.get(event.candidate)
+    if candidate is None or (candidate.role, candidate.current_term) != (
+        Role.CANDIDATE,
+        event.term,
+    ):
+        return ""
+    earlier_voters = {
+        server.id
+        for server in context.before.servers.values()
+        if (server.voted_for, server.current_term) == (event.candidate, event.term)
+    }
+    earlier_voters.update(candidate.votes)
+    voters = earlier_voters | {event.server}
+    configuration = candidate.configuration
+    if is_quorum(configuration, earlier_voters) or not is_quorum(configuration, voters):
+        return ""
+    return count_text(configuration, voters)
 
 
 def term_lowered(event: events.RoleChanged, context: EventContext) -> Narration | None:

@@ -14,6 +14,7 @@ from raftcore.vocabulary.events import (
     Acted,
     AnyEvent,
     Applied,
+    Completed,
     Crashed,
     Halted,
     MessageDelivered,
@@ -99,6 +100,13 @@ class Moment:
             and event.server == server
             and first <= event.index <= last
         ]
+
+    def answer_before(self, position: int, client: Address) -> Completed | None:
+        """The client's latest answer at this time before the position, even before an action."""
+        for event in reversed(self.trace[self._begin : position]):
+            if type(event) is Completed and event.client == client:
+                return event
+        return None
 
     def role_changes(self) -> dict[ServerId, RoleChanged]:
         """Each server's last transition of Figure 4 at this time, whichever action it follows."""

@@ -10,8 +10,9 @@ replaced one of the built-in rules (`uses` checks that).
 from raftcore.explain.node_reasons import known_reason, why_node_refused
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.basic_types import Index, Role, ServerId
+from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
 from raftcore.vocabulary.commands import OpenSession
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -212,6 +213,52 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
     return Narration(text, (name, event.leader), cause.id if cause else 0)
 
 
+def retreated(event: events.ProgressChanged, context: EventContext) -> Narration | None:
+    """After a refusal, a leader has lowered a follower's nextIndex, and tries again (§5.3)."""
+    name = event.server
+    follower = event.follower
+    leader = context.server(name)
+    cause = context.delivery(name)
+    progress = leader.progress.get(follower)
+    if cause is None or cause.source != follower or progress is None:
+        return None
+    reply = cause.message
+    is_refusal = isinstance(reply, AppendEntriesReply) and not reply.success
+    if not is_refusal or event.next_index >= progress.next_index:
+        return None
+    assert isinstance(reply, AppendEntriesReply)
+    step = f"goes back to entry {event.next_index}"
+    message_id = cause.id
+    for sent in context.later(events.MessageSent, name):
+        if sent.target == follower and isinstance(sent.message, AppendEntries):
+            step += f", and sends AppendEntries with prevLogIndex {sent.message.prev_log_index}"
+            message_id = sent.id
+            break
+    hint = _hint_text(reply, leader, event.next_index)
+    if hint and not leader.node and context.before.uses("handle_append_entries_reply"):
+        text = f"{follower}'s refusal says that {hint}. So {name} {step}. §5.3"
+    else:
+        text = f"{follower}'s refusal reaches {name}, which {step}. §5.3"
+    return Narration(text, (name, follower), message_id, event.next_index)
+
+
+def _hint_text(refusal: AppendEntriesReply, leader: ServerView, next_index: Index) -> str:
+    """What in the refusal leads to this nextIndex (end of §5.3); "" if nothing does."""
+    term = refusal.conflict_term
+    if next_index == refusal.conflict_index:
+        if term:
+            return f"its conflicting entries, of term {term}, begin at index {next_index}"
+        return f"its log ends at entry {next_index - 1}" if next_index > 1 else "its log is empty"
+    log = leader.log
+    is_in_log = log.base_index < next_index - 1 < log.last_index
+    if is_in_log and log.term_at(next_index - 1) == term != log.term_at(next_index):
+        return (
+            f"its entry {refusal.prev_log_index} is from term {term}, "
+            f"which ends at entry {next_index - 1} in {leader.id}'s log"
+        )
+    return ""
+
+
 def appended(event: events.EntriesAppended, context: EventContext) -> Narration | None:
     name = event.server
     entries = event.entries
@@ -311,6 +358,27 @@ def snapshot_taken(event: events.SnapshotTaken, context: EventContext) -> Narrat
         ),
         (event.server,),
     )
+
+
+def switched_to_snapshot(event: events.ProgressChanged, context: EventContext) -> Narration | None:
+    """A leader no longer has the next entry for a follower, and sends its snapshot (§7)."""
+    if event.state is not FollowerState.SNAPSHOT:
+        return None
+    name = event.server
+    follower = event.follower
+    step = f"sends {follower} its snapshot"
+    message_id = 0
+    for sent in context.later(events.MessageSent, name):
+        if sent.target == follower and isinstance(sent.message, InstallSnapshot):
+            step += "" if sent.message.done else ", in pieces"
+            message_id = sent.id
+            break
+    text = f"{name} {step}. §7"
+    if event.next_index <= context.after.servers[name].log.base_index:
+        text = (
+            f"{follower} needs entry {event.next_index}, which is gone from {name}'s log. So {text}"
+        )
+    return Narration(text, (name, follower), message_id)
 
 
 def snapshot_installed(event: events.SnapshotInstalled, context: EventContext) -> Narration:

@@ -1,0 +1,199 @@
+"""Votes, answers, repairs and snapshots are stops for ‹ and ›, and their sentences are true."""
+
+import re
+from collections.abc import Iterator
+from functools import cache
+
+import pytest
+from helpers.mentions import Mentions
+from helpers.recorded_runs import every_run, run_of
+
+from raftcore import FIGURE_2, RECIPES, Cluster, by_hand
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import FollowerState
+from raftcore.vocabulary.commands import Get
+from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
+from raftcore.vocabulary.quorum import is_quorum
+from widgets.play.frame import Frame
+from widgets.play.notable_events import NotableEvents
+from widgets.views.narration.narration import narrated_position
+from widgets.views.narration.sentences import narrate
+
+
+def notable_events_of(trace: Trace) -> NotableEvents:
+    notable_events = NotableEvents(trace)
+    notable_events.update(len(trace))
+    return notable_events
+
+
+@cache
+def stop_times(trace: Trace) -> set[float]:
+    return {event.at_ms for event in notable_events_of(trace).all()}
+
+
+def text_at(trace: Trace, at_ms: float) -> str:
+    return narrate(trace, trace.position_at(at_ms)).text
+
+
+def story(cluster: Cluster, duration_ms: float) -> list[str]:
+    """The sentences at which › stops from now on."""
+    start_ms = cluster.now_ms
+    cluster.run_for(duration_ms)
+    times_ms = sorted(at_ms for at_ms in stop_times(cluster.trace) if at_ms > start_ms)
+    return [text_at(cluster.trace, at_ms) for at_ms in times_ms]
+
+
+def steps(trace: Trace, kind: type) -> Iterator[tuple[int, ev.Event]]:
+    return ((position, event) for position, event in enumerate(trace) if isinstance(event, kind))
+
+
+def simultaneous(trace: Trace, at_ms: float) -> list[ev.Event]:
+    return list(trace[trace.position_before(at_ms) : trace.position_at(at_ms)])
+
+
+@every_run
+def test_the_votes_that_make_a_majority_are_stops(seed: int):
+    trace = run_of(seed).trace
+    supporters: dict[tuple[str, int], set[str]] = {}
+    for position, vote in steps(trace, ev.VoteGranted):
+        voters = supporters.setdefault((vote.candidate, vote.term), {vote.candidate})
+        candidate = trace.view_after(position).servers[vote.candidate]
+        if vote.server in voters or candidate.current_term != vote.term:
+            continue
+        had_majority = is_quorum(candidate.configuration, voters)
+        voters.add(vote.server)
+        assert had_majority or vote.at_ms in stop_times(trace)
+        if re.match(rf"{vote.server} votes for .* majority", text_at(trace, vote.at_ms)):
+            assert is_quorum(candidate.configuration, voters)
+
+
+@every_run
+def test_each_answer_is_a_stop_and_only_a_read_that_misses_a_write_is_called_stale(seed: int):
+    trace = run_of(seed).trace
+    for _, answer in steps(trace, ev.Completed):
+        assert answer.at_ms in stop_times(trace)
+        if isinstance(answer.command, Get) and "is stale" in text_at(trace, answer.at_ms):
+            start = trace.view_at(answer.at_ms - answer.latency_ms)
+            assert any(server.last_applied > answer.index for server in start.servers.values())
+
+
+@every_run
+def test_each_retreat_and_each_switch_to_a_snapshot_is_a_stop(seed: int):
+    trace = run_of(seed).trace
+    for position, change in steps(trace, ev.ProgressChanged):
+        if change.state is FollowerState.REPLICATE:
+            continue
+        events = simultaneous(trace, change.at_ms)
+        text = text_at(trace, change.at_ms)
+        if change.state is FollowerState.SNAPSHOT:
+            assert change.at_ms in stop_times(trace)
+            if match := re.match(rf"{change.follower} needs entry (\d+)", text):
+                log = trace.view_after(position).servers[change.server].log
+                assert change.next_index == int(match[1]) <= log.base_index
+        refusals = [
+            event.message
+            for event in events
+            if isinstance(event, ev.MessageDelivered)
+            and (event.source, event.target) == (change.follower, change.server)
+            and isinstance(event.message, AppendEntriesReply)
+            and not event.message.success
+        ]
+        if refusals:
+            assert change.at_ms in stop_times(trace)
+        if match := re.match(rf"{change.follower}'s refusal .* prevLogIndex (\d+)", text):
+            assert refusals
+            assert int(match[1]) in {
+                event.message.prev_log_index
+                for event in events
+                if isinstance(event, ev.MessageSent)
+                and event.target == change.follower
+                and isinstance(event.message, AppendEntries)
+            }
+
+
+def test_a_contested_election_shows_its_votes_and_each_kind_of_refusal_once():
+    cluster = Cluster(seed=5, config=FIGURE_2)
+    cluster.set_timers({"S4": 20, "S2": 24, "S5": 27})
+    cluster.run_for(28)
+    assert story(cluster, 30) == [
+        Mentions("S1 votes for S4"),
+        Mentions("S3 votes for S4 … majority … 3 of 5"),
+        Mentions("refuses … voted for itself"),
+        Mentions("refuses … voted for S4"),
+        Mentions("S4 leads"),
+    ]
+
+
+@pytest.mark.parametrize(
+    "log, hint, prev_log_index",
+    [
+        ("1", "ends at entry 1", 1),
+        ("1 1 2 2 2", "term 2 … index 3", 2),
+        ("1 1 1 1", "term 1 … entry 2", 2),
+    ],
+)
+def test_a_repair_says_how_the_leader_knew_where_to_go(log: str, hint: str, prev_log_index: int):
+    cluster = by_hand({"S1": "1 1 4 4", "S2": log, "S3": "1 1 4 4"}, no_op=False)
+    cluster.time_out("S1")
+    assert Mentions(f"S2 … {hint} … prevLogIndex {prev_log_index}") in story(cluster, 200)
+
+
+def test_a_snapshot_is_told_from_the_missing_entry_to_its_installation():
+    cluster = RECIPES["Snapshot for a follower"].cluster()
+    *_, switch, piece, installation = story(cluster, 300)
+    size_bytes = next(
+        len(event.message.data)
+        for _, event in steps(cluster.trace, ev.MessageDelivered)
+        if isinstance(event.message, InstallSnapshot)
+    )
+    assert switch == Mentions("S3 … entry 2 … gone … snapshot … pieces")
+    assert piece == Mentions(f"first piece … S3 … {size_bytes} bytes")
+    assert installation == Mentions("S3 installs")
+
+
+def playing_positions(cluster: Cluster) -> set[int]:
+    """The positions that are narrated while the run plays."""
+    trace = cluster.trace
+    notable_events = notable_events_of(trace)
+    frames = (
+        Frame(
+            view=trace.view_at(at_ms + 1e-6),
+            trace=trace,
+            position=trace.position_at(at_ms),
+            notable_events=notable_events,
+        )
+        for at_ms in stop_times(trace)
+    )
+    return set(map(narrated_position, frames))
+
+
+def test_a_stale_answer_from_a_lease_is_told_even_while_playing():
+    cluster = RECIPES["Stale lease read"].cluster()
+    texts = story(cluster, 200)
+    assert Mentions("S1 answers … lease") in texts
+    assert texts[-1] == Mentions("C1 … x is 1 … stale … 2")
+    assert narrate(cluster.trace, max(playing_positions(cluster))).text == texts[-1]
+
+
+def test_an_answer_is_told_although_the_next_request_follows_at_once():
+    cluster = Cluster(seed=2)
+    cluster.submit("SET x 1")
+    cluster.submit("SET x 2")
+    assert Mentions("C1 is told … SET x 1 … C1 asks … SET x 2") in story(cluster, 1_000)
+
+
+def test_votes_and_ordinary_answers_do_not_replace_the_sentence_while_playing():
+    cluster = Cluster(seed=2)
+    cluster.run_until_elected()
+    for command in ("SET x 1", "GET x", "SET x 2", "GET x"):
+        cluster.submit(command)
+        cluster.run_for(400)
+    trace = cluster.trace
+    answers = [event for _, event in steps(trace, ev.Completed)]
+    votes = [event for _, event in steps(trace, ev.VoteGranted) if event.server != event.candidate]
+    assert [text_at(trace, answer.at_ms) for answer in answers] == [Mentions("C1 is told")] * 4
+    assert not any("stale" in text_at(trace, answer.at_ms) for answer in answers)
+    positions = {trace.position_at(event.at_ms) for event in [*answers, *votes]}
+    assert not positions & playing_positions(cluster)

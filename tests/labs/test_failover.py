@@ -3,6 +3,7 @@
 from itertools import pairwise
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, run_cell
 from helpers.student import Student, on_any_machine
 
@@ -52,6 +53,15 @@ def test_a_follower_tells_the_client_who_leads():
     assert latest(cluster, Completed) - crashed_ms == pytest.approx(400, abs=20)
 
 
+def test_the_steps_tell_how_the_client_finds_the_new_leader():
+    student = Student(experiment(LAB, 1))
+    sentences = student.step_until(lambda: not student.view.pending)
+    assert " ".join(sentences) == Mentions(
+        "S3 … leads term 2 … C1 … no answer from S1 … S5 … tells C1 to ask S3 … answers C1"
+    )
+    assert student.sentence == Mentions("C1 … SET x 2")
+
+
 def test_the_client_notices_two_of_five_restarts(capsys):
     cluster = cluster_of(LAB, 2)
     assert list(cluster.recording.elections["winner"])[:2] == ["S2", "S5"]
@@ -96,6 +106,7 @@ def test_without_sessions_the_lab_stops_when_the_leader_has_appended_twice(slice
     student.play_to_stop()
     assert student.leaders == {"S4": 2}
     assert student.values("x") == ["ab", None, "ab", "abb", "ab"]
+    assert student.sentence == Mentions("APPEND x b … twice")
 
 
 def test_with_sessions_the_second_copy_changes_neither_the_latest_command_nor_the_store():
@@ -104,8 +115,8 @@ def test_with_sessions_the_second_copy_changes_neither_the_latest_command_nor_th
     [leader] = student.leaders
     assert student.view.pending
     [before] = student.view.servers[leader].sessions.values()
-    student.play_for(500)
-    assert not student.view.pending
+    sentences = student.step_until(lambda: not student.view.pending)
+    assert " ".join(sentences) == Mentions("appends … APPEND x b … entry 6 … commits … skips")
     [after] = student.view.servers[leader].sessions.values()
     assert before.sequence_num == after.sequence_num == 2
     assert student.values("x") == ["ab", None, "ab", "ab", "ab"]
@@ -126,6 +137,16 @@ def test_a_restarted_server_has_its_log_and_an_empty_store():
     assert stores(cluster) == [None] * 5
     cluster.run_for(1_000)
     assert stores(cluster) == ["4"] * 5
+
+
+def test_the_steps_tell_how_a_restarted_server_catches_up():
+    student = Student(experiment(LAB, 5))
+    student.click("Restart", server="S5")
+    assert (student.logs["S5"], student.values("x")[4]) == ("1 1", None)
+    sentences = student.step_until(lambda: student.view.servers["S5"].commit_index)
+    assert " ".join(sentences) == Mentions("S5 refuses … lacks … S5 … 3–5 … committed")
+    student.play_for(10)
+    assert student.values("x") == ["4"] * 5
 
 
 def test_a_restarted_follower_learns_the_commit_index_from_the_message_that_it_accepts():
@@ -155,3 +176,13 @@ def test_without_heartbeats_leaders_come_and_go_but_nothing_is_violated(capsys):
     assert max(waits(capsys.readouterr().out)) > 150
     assert cluster.recording.elections["winner"].count() > 5
     assert not cluster.violations
+
+
+def test_without_heartbeats_the_steps_replace_a_healthy_leader():
+    student = Student(experiment(LAB, 6))
+    assert not student.leaders
+    student.step_until(lambda: student.leaders)
+    [leader] = student.leaders
+    student.step_until(lambda: leader not in student.leaders)
+    assert student.sentence == Mentions(f"{leader} … term … steps down")
+    assert all(server.alive for server in student.view.servers.values())

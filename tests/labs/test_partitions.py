@@ -11,6 +11,7 @@ from raftcore import PRODUCTION, Cluster, Role
 from raftcore.cluster.scripting import run_until_view
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import RoleChanged
+from raftcore.vocabulary.messages import AppendEntries
 
 LAB = "04_partitions.ipynb"
 
@@ -35,15 +36,29 @@ def with_production(number: int) -> Cluster:
 
 
 def test_the_minority_leader_answers_nobody_and_its_client_succeeds_later():
-    cluster = cluster_of(LAB, 1)
-    assert {server.id for server in cluster.view.leaders} == {"S2", "S5"}
-    cluster.run_for(150)
-    assert set(cluster.view.pending) == {"C1"}
-    assert stores(cluster) == [None, None, "2", "2", "2"]
-    cluster.heal()
-    cluster.run_for(600)
-    assert not cluster.view.pending
-    assert stores(cluster) == ["1"] * 5
+    student = Student(experiment(LAB, 1))
+    assert set(student.leaders) == {"S2", "S5"}
+    sentences = student.step_until(lambda: "C2" not in student.view.pending)
+    assert Mentions("majority … S5 commits … C2") in sentences
+    assert set(student.view.pending) == {"C1"}
+    assert student.values("x")[:2] == [None, None]
+    student.click("Heal")
+    sentences = student.step_until(lambda: student.logs["S2"] != "1 1")
+    assert Mentions("S2 … term 2 … steps down") in sentences
+    assert student.sentence == Mentions("S2 … entry 2 … S5")
+    student.play_until(lambda: not student.view.pending)
+    student.play_for(100)
+    assert student.values("x") == ["1"] * 5
+
+
+def test_a_repaired_link_gives_the_client_its_answer_in_its_only_session():
+    student = Student(experiment(LAB, 2))
+    assert student.leaders == {"S2": 1}
+    for source, target in (("S2", "S5"), ("S5", "S2")):
+        student.click("SetLink", source=source, target=target, up=True)
+    student.play_until(lambda: not student.view.pending)
+    assert student.sentence == Mentions("majority … S2 commits … answers C1")
+    assert len(student.view.servers["S2"].sessions) == 1
 
 
 def test_any_link_between_the_islands_is_enough():
@@ -88,6 +103,25 @@ def test_a_leader_that_hears_nobody_blocks_figure_2_but_not_check_quorum():
     assert not cluster.view.pending
 
 
+def test_the_steps_tell_why_check_quorum_ends_the_blockade():
+    student = Student(experiment(LAB, 3).replace("FIGURE_2", "PRODUCTION"))
+    sentences = student.step_until(lambda: set(student.leaders) - {"S2"})
+    assert Mentions("No majority … S2 … election timeout … steps down") in sentences
+    assert student.sentence == Mentions("leads term 2")
+
+
+def test_the_steps_tell_how_a_broken_link_deposes_two_leaders():
+    student = Student(experiment(LAB, 4))
+    sentences = student.step_until(lambda: not student.leaders)
+    sentences += student.step_until(lambda: 4 in student.leaders.values())
+    assert " ".join(sentences) == Mentions(
+        "S1 … leads term 2 … S2 learns from S3 … steps down … S3 refuses to vote for S2 … "
+        "S1 learns from S3 … steps down … S3 … leads term 4"
+    )
+    student.play_for(700)
+    assert student.leaders == {"S3": 4}
+
+
 def test_a_leader_that_hears_nobody_blocks_a_plain_cluster_too():
     cluster = run_cell(experiment(LAB, 3).replace(", config=FIGURE_2", ""))
     cluster.run_for(5_000)
@@ -105,14 +139,19 @@ def test_a_broken_link_deposes_leaders_until_the_server_between_leads():
     cluster = with_production(4)
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
+    assert {server.term for server in cluster.servers.values()} == {1}
 
 
 def test_the_steps_show_how_entries_of_an_earlier_term_are_refused():
     student = Student(experiment(LAB, 5))
-    late = set(student.view.messages)
+    late = {
+        sent.id
+        for sent in student.view.messages.values()
+        if isinstance(sent.message, AppendEntries) and sent.message.term == 1
+    }
     assert len(late) == 4
     sentences = student.step_until(lambda: late.isdisjoint(student.view.messages))
-    assert len(sentences) == 5
+    assert len(sentences) == 4
     for server in ("S2", "S3", "S4", "S5"):
         assert Mentions(f"{server} refuses S1 … term 1 … term 2") in sentences
         assert student.logs[server].endswith("2 2 2")
@@ -125,7 +164,9 @@ def test_without_the_rule_the_lab_stops_with_the_committed_entry_deleted(slice_m
     shortened = "1 1 1 1 1 1"
     student.play_to_stop()
     assert (student.logs["S4"], student.logs["S3"]) == (shortened, complete)
-    student.play_to_stop_with(lambda: list(student.logs.values())[1:] == [shortened] * 4)
+    assert student.sentence == Mentions("S4 … committed … 8")
+    student.step_until(lambda: list(student.logs.values())[1:] == [shortened] * 4)
+    assert "S5" not in student.leaders
     assert student.values("x") == ["0", "2", "2", "2", "2"]
     attempt = student.view.servers["S1"].log[7]
     assert (attempt.term, attempt.command) == (1, Set("x", "2"))

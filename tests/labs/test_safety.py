@@ -36,6 +36,30 @@ def elect(cluster: Cluster, candidate: str, *voters: str) -> None:
         deliver(cluster, candidate, voter, RequestVote)
 
 
+def click_deliver(
+    student: Student, source: str, target: str, kind: type[Message] = AppendEntries
+) -> None:
+    """Like `deliver`, in a lab that plays."""
+    student.play_for(5)
+    sent = [
+        it.id
+        for it in student.view.messages.values()
+        if (it.source, it.target) == (source, target) and isinstance(it.message, kind)
+    ]
+    student.click("ReleaseMessage", message=max(sent))
+    student.play_for(50)
+
+
+def click_elect(student: Student, candidate: str, *voters: str) -> None:
+    student.click("TimeOut", server=candidate)
+    for voter in voters:
+        click_deliver(student, candidate, voter, RequestVote)
+
+
+def band(student: Student) -> list[str]:
+    return [span["wordings"][0] for span in log_state(student.view, None)["band"]["spans"]]
+
+
 def logs(cluster: Cluster) -> dict[str, str]:
     return {
         name: terms_of(server.log[index] for index in range(1, server.log.last_index + 1))
@@ -67,6 +91,20 @@ def test_only_the_log_with_the_later_term_wins():
     assert set(logs(cluster).values()) == {"1 1 2 5"}
 
 
+def test_the_steps_give_the_reasons_for_three_refusals():
+    student = Student(experiment(LAB, 1))
+    student.click("TimeOut", server="S1")
+    servers = ("S2", "S3", "S4")
+    sentences = student.step_until(
+        lambda: all(student.view.servers[name].current_term == 3 for name in servers)
+    )
+    for name in servers:
+        assert Mentions(f"{name} refuses … S1 … term 1 … term 2") in sentences
+    student.click("TimeOut", server="S2")
+    student.play_until(lambda: set(student.logs.values()) == {"1 1 2 4"})
+    assert student.leaders == {"S2": 4}
+
+
 @on_any_machine
 def test_without_the_vote_rule_a_client_loses_its_command(slice_ms: float):
     student = Student(experiment(LAB, 2), slice_ms)
@@ -75,7 +113,7 @@ def test_without_the_vote_rule_a_client_loses_its_command(slice_ms: float):
     student.play_to_stop()
     assert student.leaders == {"S5": 2}
     assert list(student.logs.values()) == ["1 1", "1 1", "1 1", "1 1", "1 2"]
-    assert student.notice == Mentions("Leader Completeness … S5 … SET x 1")
+    assert student.sentence == Mentions("Leader Completeness … S5 … SET x 1")
     student.play_to_stop_with(lambda: set(student.logs.values()) == {"1 2"})
     assert student.values("x") == [None, "1", None, None, None]
 
@@ -94,6 +132,19 @@ def test_figure_7_takes_three_votes_and_three_messages():
         assert logs(cluster)["S7"] == expected
     deliver(cluster, "S1", "S5")
     assert logs(cluster)["S5"] == logs(cluster)["S1"]
+
+
+def test_each_delivery_to_s7_tells_why_it_is_refused_or_what_it_repairs():
+    student = Student(experiment(LAB, 3))
+    click_elect(student, "S1", "S2", "S3", "S6")
+    next_indexes = []
+    for facts in ("refuses … index 10", "refuses … index 6", "deletes entries 4–11"):
+        next_indexes.append(student.view.servers["S1"].progress["S7"].next_index)
+        click_deliver(student, "S1", "S7")
+        assert student.sentence == Mentions(f"S7 … {facts}")
+    assert next_indexes == [11, 7, 4]
+    click_deliver(student, "S1", "S5")
+    assert student.logs["S5"] == student.logs["S7"] == student.logs["S1"]
 
 
 def committed_after_s2_has_timed_out(cluster: Cluster) -> str:
@@ -157,12 +208,32 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
     assert voters(committing, "S5") == {"S4", "S5"}
 
 
+def test_the_band_tells_when_the_entries_of_figure_8_are_committed():
+    student = Student(experiment(LAB, 4))
+    click_elect(student, "S1", "S2", "S3")
+    click_deliver(student, "S1", "S2")
+    while student.logs["S3"] != "1 2":
+        click_deliver(student, "S1", "S3")
+    assert student.sentence == Mentions("majority … entry 2 … can't commit … older term")
+    student.play_for(900)
+    assert band(student)[0] == Mentions("old term")
+
+    student.click("Crash", server="S1")
+    student.click("TimeOut", server="S5")
+    click_elect(student, "S5", "S3", "S4")
+    for follower in ("S3", "S4"):
+        while student.logs[follower] != "1 3 5":
+            click_deliver(student, "S5", follower)
+    assert student.sentence == Mentions("majority … entry 3 … own term … S5 commits")
+    assert band(student) == ["committed"]
+
+
 @on_any_machine
 def test_counting_copies_of_old_entries_breaks_the_state_machines(slice_ms: float):
     student = Student(experiment(LAB, 5), slice_ms)
     student.click("TimeOut", server="S1")
     student.play_to_stop()
-    assert "Commit Only Own Term" in student.notice
+    assert student.sentence == Mentions("Commit Only Own Term … S1 … term 2")
     assert student.values("x2") == ["2", None, None, None, None]
     student.click("Crash", server="S1")
     student.click("Heal")

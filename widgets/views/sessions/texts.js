@@ -10,7 +10,7 @@ export const SESSIONS = {
   details: ({ left_ms, differing }) =>
     (left_ms > 0 ? `expires in ${(left_ms / 1000).toFixed(1)} s` : "expired") +
     (differing.length ? `; differs on ${differing.join(", ")}` : ""),
-  none: "The leader's sessions appear here. A client's first write opens one.",
+  none: "Sessions appear here while there is a leader that has some.",
   readsAbout:
     "A leader answers a read without a log entry if it is sure that it still leads (thesis 6.4).",
   noReads: "New reads that bypass the log appear here.",

@@ -1,7 +1,5 @@
 """What lab 01 says about its clusters."""
 
-from itertools import permutations
-
 import pytest
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment
@@ -97,11 +95,41 @@ def test_clusters_with_equal_timeouts_elect_nobody(capsys):
     assert counts[0] == 0 < counts[1] < counts[2] == 20
 
 
-def test_the_steps_show_how_the_candidates_refuse_each_other():
+def test_the_steps_show_the_first_candidate_and_its_three_votes():
+    student = Student(experiment(LAB, 1))
+    sentences = student.step_until(lambda: student.leaders)
+    assert sentences[0] == Mentions("S2 … timer runs out … candidate in term 1")
+    assert sentences[-1] == Mentions("S2 leads term 1 … 3 of 5")
+    student.play_for(600)
+    assert student.leaders == {"S2": 1}
+
+
+def test_the_last_two_servers_try_in_vain_until_a_third_returns():
+    student = Student(experiment(LAB, 3))
+    student.play_until(lambda: student.leaders)
+    assert student.sentence == Mentions("S5 leads term 2 … S1, S4 and S5 … 3 of 5")
+    student.click("Crash", server="S5")
+    student.play_for(900)
+    assert not student.leaders
+    assert student.view.servers["S4"].current_term > 3
+    student.click("Restart", server="S2")
+    student.play_until(lambda: student.leaders)
+    assert student.sentence == Mentions("leads term … 3 of 5")
+
+
+def test_the_steps_show_that_a_timer_ends_the_split_vote():
+    student = Student(experiment(LAB, 4))
+    sentences = student.step_until(lambda: student.leaders)
+    assert Mentions("S4 … timer runs out … term 2") in sentences
+    assert sentences[-1] == Mentions("S4 leads term 2")
+
+
+def test_the_steps_show_the_deciding_votes_and_a_candidate_that_refuses_another():
     student = Student(experiment(LAB, 2))
     sentences = student.step_until(lambda: student.leaders)
-    for voter, candidate in permutations(("S2", "S4", "S5"), 2):
-        assert Mentions(f"{voter} refuses … {candidate} … itself") in sentences
+    assert sentences[:2] == [Mentions("S1 votes for S4"), Mentions("S3 votes for S4 … majority")]
+    assert Mentions("S5 refuses … S4 … itself") in sentences
+    assert sentences[-1] == Mentions("S4 leads term 1 … S1, S3 and S4")
     assert student.leaders == {"S4": 1}
 
 
@@ -112,6 +140,7 @@ def test_the_steps_show_how_an_old_leader_is_refused_and_steps_down():
     sentences = student.step_until(lambda: len(student.leaders) == 1)
     for server in ("S1", "S3", "S4", "S5"):
         assert Mentions(f"{server} refuses S2") in sentences
+    assert sentences[-1] == Mentions("S2 … term 2 … steps down")
     assert student.leaders == {"S5": 2}
 
 
@@ -127,7 +156,7 @@ def test_with_half_of_the_votes_the_lab_stops_with_two_leaders(slice_ms: float):
     student = Student(experiment(LAB, 7), slice_ms)
     student.play_to_stop_with(lambda: len(student.leaders) == 2)
     assert student.leaders == {"S1": 1, "S2": 1}
-    assert "Elected by Majority" in student.notice
+    assert student.sentence == Mentions("Elected by Majority … S2 … term 1 … not a majority")
     assert "Election Safety" in student.violated
 
 

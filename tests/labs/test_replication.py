@@ -50,6 +50,21 @@ def test_the_client_is_redirected_with_the_target_that_the_text_names():
     assert answered_ms == pytest.approx(500, abs=50)
 
 
+def test_the_steps_show_the_answer_between_the_commit_and_the_followers():
+    student = Student(experiment(LAB, 1))
+    student.click("SubmitText", client="C1", text="SET x 1", through=None)
+    sentences = student.step_until(lambda: student.values("x").count("1") == 2)
+    assert sentences == [
+        Mentions("S1 … C1 … ask S2"),
+        Mentions("S2 appends … entry 2"),
+        Mentions("3 of 5 … confirmed entry 2 … S2 commits"),
+        Mentions("C1 is told … SET x 1"),
+        Mentions("learns from S2 … entry 2 is committed"),
+    ]
+    [answer] = student.view.completed
+    assert answer.at_ms - 400 == pytest.approx(89, abs=0.5)
+
+
 def test_only_the_third_fault_makes_the_client_wait(capsys):
     cluster_of(LAB, 2)
     healthy, *slow, last = [
@@ -62,7 +77,7 @@ def test_the_slow_server_falls_behind_and_in_the_end_the_leader_waits_for_it():
     cluster = cluster_of(LAB, 2)
     commits = [it for it in cluster.trace if isinstance(it, Committed)]
     before, last = [it for it in commits if it.server == "S2"][-2:]
-    assert last.at_ms - before.at_ms > 200
+    assert (before.index, last.at_ms - before.at_ms) == (5, pytest.approx(350, abs=20))
     slow = [it.index for it in commits if it.server == "S5" and it.at_ms <= before.at_ms]
     assert max(slow, default=0) < before.index - 1
 
@@ -77,7 +92,7 @@ def test_with_two_of_five_servers_the_client_gives_up_after_ten_seconds():
 
 
 def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
-    cluster = cluster_of(LAB, 4)
+    cluster = cluster_of(LAB, 3)
     cluster.run_for(200)
     assert cluster.leader == "S1"
     logs = [
@@ -87,18 +102,41 @@ def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
     assert logs == [[1, 1, 2, 3, 4]] * 3
 
 
+def test_the_steps_show_both_refusals_and_how_next_goes_back():
+    student = Student(experiment(LAB, 3))
+    next_indexes = []
+
+    def has_committed() -> bool:
+        leader = student.view.servers["S1"]
+        if student.leaders:
+            next_indexes.append(leader.progress["S3"].next_index)
+        return leader.commit_index == 5
+
+    sentences = student.step_until(has_committed)
+    assert Mentions("S3 refuses … index 4 … different term") in sentences
+    assert Mentions("S2 refuses … lacks … index 4") in sentences
+    assert Mentions("S3 deletes entries 3–4") in sentences
+    assert sentences[-1] == Mentions("confirmed entry 5 … S1 commits")
+    assert list(dict.fromkeys(next_indexes)) == [5, 3]
+
+
 def test_a_leader_without_the_uncommitted_entry_replaces_it():
-    student = Student(experiment(LAB, 5))
+    student = Student(experiment(LAB, 4))
     sentences = student.step_until(lambda: student.logs["S1"] != "1 1")
     assert Mentions("S1 refuses … vote for S5") in sentences
+    assert sentences[-1] == Mentions("S1 deletes entry 2")
     assert (student.leaders, student.logs["S1"]) == ({"S5": 2}, "1 2")
     assert student.values("x") == [None] * 5
 
 
 def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
-    student = Student(experiment(LAB, 5))
+    student = Student(experiment(LAB, 4))
     student.click("TimeOut", server="S1")
-    student.play_for(200)
+    student.step_until(lambda: student.logs["S5"] != "1")
+    assert student.sentence == Mentions("S5 … entries 2–3 … S1")
+    student.play_until(lambda: student.values("x")[0])
+    assert student.sentence == Mentions("S1 commits entries 2–3")
+    student.play_for(100)
     assert (student.leaders, student.values("x")) == ({"S1": 2}, ["1", None, "1", "1", "1"])
     student.play_to_stop()
     assert student.notice == Mentions(
@@ -109,9 +147,12 @@ def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
 
 @on_any_machine
 def test_a_leader_that_waits_for_nobody_breaks_its_promise(slice_ms: float):
-    student = Student(experiment(LAB, 6), slice_ms)
+    student = Student(experiment(LAB, 5), slice_ms)
     assert not student.notice, "the lab would stop before anything has happened"
-    student.play_to_stop_with(lambda: "S5" in student.leaders)
+    student.play_to_stop()
+    assert student.sentence == Mentions("S2 committed index 2 … voters … only S2")
+    student.play_to_stop()
+    assert student.sentence == Mentions("Leader Completeness … S5 … lacks SET x 1")
     assert [answer.ok for answer in student.view.completed] == [True]
     assert (student.logs["S2"], student.logs["S5"]) == ("1 1", "1 2")
     student.click("Heal")

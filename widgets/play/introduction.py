@@ -141,8 +141,8 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
     # A store is empty until its server applies the write.
     wait_for(lambda server: server.encoded_store)
     yield step(
-        f"A majority has entry {index}, so it is committed: {name} sets {KEY} in its kvStore, "
-        "and then tells the others.",
+        f"A majority has confirmed entry {index}, so it is committed: {name} sets {KEY} in its "
+        "kvStore, and then tells the others.",
         entry=index,
     )
     wait_for(lambda _: all(server.encoded_store for server in cluster.view.servers.values()))

@@ -252,8 +252,7 @@ class _HistoryPlot:
             RED if operation == self._result.cannot_follow else SLATE for operation in operations
         ]
         hollow_flags = [
-            colour != RED and (isinstance(operation.command, Get) or operation.ok is False)
-            for operation, colour in zip(operations, colours, strict=True)
+            isinstance(operation.command, Get) or operation.ok is False for operation in operations
         ]
         # a light outline separates filled bars that touch
         outlines = [

@@ -94,7 +94,8 @@ def test_a_healed_fault_and_a_finished_leadership_have_an_end() -> None:
 def test_the_contradicting_operation_is_red_and_those_without_a_place_are_pale() -> None:
     figure = history_figure(appended_by_each_retry(later_writes=1))
     bars = traces(figure)["operations"]
-    assert [colour == RED for colour in bars.marker.color] == [False, False, True, False]
+    assert [colour == RED for colour in bars.marker.line.color] == [False, False, True, False]
+    assert bars.marker.color[2] == CLEAR, "it is a read, and the legend says that those are hollow"
     assert list(bars.marker.opacity) == [1.0, 1.0, 1.0, PALE_OPACITY]
     assert list(traces(figure)["moments"].text) == ["1", "2"]
     assert "Not linearizable" in figure.layout.title.text
@@ -131,7 +132,8 @@ def test_a_long_history_is_cut_to_the_part_before_the_contradiction(monkeypatch)
     for number in range(30):
         cluster.client().set("x", number)
     assert bars_of(history_figure(cluster))[0] == [f"SET x {number}" for number in range(20, 30)]
-    colours = bars_of(history_figure(appended_by_each_retry(later_writes=30)))[1]
+    figure = history_figure(appended_by_each_retry(later_writes=30))
+    colours = traces(figure)["operations"].marker.line.color
     assert len(colours) == 10
     assert colours.count(RED) == 1
 

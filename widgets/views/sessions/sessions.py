@@ -85,12 +85,17 @@ def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) ->
     return rows
 
 
+def read_name(read: ReadStarted | ReadServed) -> str:
+    """Names the read so that its number can't be mistaken for the value that was read."""
+    return f"{read.client}'s read (command {read.sequence_num})"
+
+
 def pending_read_text(leader: ServerView, read: ReadStarted) -> str:
     """What a read still waits for (thesis 6.4, steps 2 to 4)."""
     groups = leader.configuration.voter_groups
     if leader.configuration.all_voters == (leader.id,):
         return (
-            f"{read.client}'s read {read.sequence_num} waits: the only voter, {leader.id}, answers "
+            f"{read_name(read)} waits: the only voter, {leader.id}, answers "
             f"once it has applied index {read.read_index} (now {leader.last_applied})."
         )
     tally = " and ".join(
@@ -101,7 +106,7 @@ def pending_read_text(leader: ServerView, read: ReadStarted) -> str:
     if leader.last_applied < read.read_index:
         apply_clause = f"; then it must apply index {read.read_index} (now {leader.last_applied})"
     return (
-        f"{read.client}'s read {read.sequence_num} waits: {tally} servers have confirmed that "
+        f"{read_name(read)} waits: {tally} servers have confirmed that "
         f"{leader.id} still leads, and a majority must{apply_clause}."
     )
 
@@ -115,7 +120,7 @@ def served_read_text(view: ClusterView, read: ReadServed) -> str:
     # The explanation may be false if the user has replaced one of these rules.
     explanation = f": {SERVED_READS[read.mode]}" if view.uses("answer_read", "is_quorum") else ""
     return (
-        f"{read.client}'s read {read.sequence_num} ({read.mode.value}) was answered by "
+        f"{read_name(read)} was answered in {read.mode.value} mode by "
         f"{read.server} as of index {read.index}{explanation}."
     )
 

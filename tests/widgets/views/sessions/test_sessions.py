@@ -49,8 +49,8 @@ def test_reads_say_what_they_wait_for_or_why_they_were_answered():
     waiting = Map({("C1", 5): ReadStarted(990.0, "S1", "C1", 5, 7, 12)})
     served = ReadServed(995.0, "S1", "C2", 1, ReadMode.LEASE, 7)
     first, second = drawn(leading(reads=waiting, last_applied=6), events=(served,))["reads"]
-    assert first == Mentions("C1's read 5 waits … only voter … S1 … index 7 (now 6)")
-    assert second == Mentions("C2's read 1 (lease) … by S1 … index 7 … thesis 6.4.1")
+    assert first == Mentions("C1's read (command 5) waits … only voter … S1 … index 7 (now 6)")
+    assert second == Mentions("C2's read (command 1) … lease … by S1 … index 7 … thesis 6.4.1")
 
 
 def test_a_pending_read_counts_the_answers_to_its_heartbeat():

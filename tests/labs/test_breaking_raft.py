@@ -1,14 +1,15 @@
 """What lab 10 says about its runs and searches."""
 
+import json
+import re
+
 import pytest
+from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, names_after
 from helpers.student import Student
 
-from raftcore import FIGURE_2, Rules
 from raftcore._support.lab_files import LABS
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.consensus import replication
-from raftcore.fuzz import hunt
 from raftcore.vocabulary.events import VoteGranted
 
 LAB = "10_breaking_raft.ipynb"
@@ -34,11 +35,15 @@ def test_the_second_random_run_shows_it():
 
 
 @pytest.mark.slow
-def test_the_lab_shows_the_wrong_leader_and_one_click_back_its_longer_log():
+def test_the_lab_shows_the_wrong_leader_and_some_steps_back_its_longer_log():
     student = Student(experiment(LAB, 2))
     assert student.leaders == {"S1": 4}
     assert "Leader Completeness" in student.notice
+    assert student.sentence == Mentions("S1 … lacks the no-op … committed")
     student.click("PreviousNotable")
+    assert student.sentence == Mentions("S3 votes for S1")
+    student.click("PreviousNotable")
+    assert student.sentence == Mentions("S1 … becomes a candidate")
     assert student.view.servers["S1"].status == "candidate"
     assert (student.logs["S1"], student.logs["S3"]) == ("1 1 1", "1 2")
     assert student.view.servers["S3"].commit_index == 2
@@ -48,7 +53,7 @@ def test_the_lab_shows_the_wrong_leader_and_one_click_back_its_longer_log():
 def test_a_model_of_one_term_shows_only_the_mistake_that_needs_no_other():
     missed, found = (names_after(experiment(LAB, number))["explored"] for number in (3, 4))
     assert (missed.complete, missed.violation) == (True, None)
-    assert len(found.path) == 3
+    assert (len(found.path), found.violation.property) == (3, "Votes Match Role")
 
 
 def test_the_answer_leads_to_two_leaders_in_the_model():
@@ -65,6 +70,7 @@ def test_the_answer_leads_to_two_leaders_in_the_model():
 def test_the_lab_of_bug_21_opens_with_two_leaders_of_one_term():
     student = Student(experiment(LAB, 5))
     assert student.leaders == {"S2": 2, "S4": 2}
+    assert student.sentence == Mentions("Joint Quorum … S2 … not a majority of S3, S4 and S5")
     assert [server.leader for server in student.view.servers.values()] == ["S2"] * 2 + ["S4"] * 3
 
 
@@ -88,7 +94,7 @@ def test_only_healing_ends_the_wait(action: str, fields: dict[str, str], waiting
     assert student.leaders == {"S2": 1}
     assert list(student.view.pending) == ["C1"]
     student.click(action, **fields)
-    student.play_for(1_000)
+    student.play_for(1_000)  # 20 seconds
     assert list(student.view.pending) == waiting
 
 
@@ -105,13 +111,13 @@ def test_most_of_more_than_forty_bugs_are_from_real_systems():
 
 
 @pytest.mark.slow
-def test_a_hunt_finds_a_server_that_follows_two_leaders():
-    def accept_any_term(server, request):
-        request = request.replace(term=server.current_term)
-        return replication.answer_append_entries(server, request)
-
-    found = hunt(Rules(answer_append_entries=accept_any_term), config=FIGURE_2, cores=1)
-    assert f"*{found.violation.property}*" in (LABS / LAB).read_text(encoding="utf-8")
+def test_the_code_of_exercise_1_finds_a_server_that_follows_two_leaders(capsys):
+    cells = json.loads((LABS / LAB).read_text(encoding="utf-8"))["cells"]
+    exercises = "".join(cells[-1]["source"])
+    (code,) = re.findall(r"```python\n(.*?)```", exercises, re.DOTALL)
+    names_after(code.replace("config=FIGURE_2", "config=FIGURE_2, cores=1"))
+    assert "One Leader Per Term" in capsys.readouterr().out
+    assert "*One Leader Per Term*" in exercises
 
 
 def test_the_third_client_reads_an_old_value_in_bug_27a():

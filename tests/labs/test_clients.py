@@ -1,6 +1,7 @@
 """What lab 09 says about its runs."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, names_after
 from helpers.student import Student
 
@@ -44,10 +45,15 @@ def test_the_old_leader_answers_only_after_the_heal():
     assert student.leaders == {"S2": 1, "S3": 2}
     assert student.values("x") == ["2", "0", "2", "2", "2"]
     student.click("SubmitText", client="C1", text="GET x", through="S2")
-    student.play_for(1_000)
+    student.click("NextNotable")
+    assert student.sentence == Mentions("C1 … no answer from S2 … S1")
     assert list(student.view.pending) == ["C1"]
     student.click("Heal")
-    student.play_for(1_000)
+    sentences = student.step_until(lambda: not student.view.pending)
+    assert Mentions("S2 … steps down") in sentences
+    assert Mentions("S3 answers C1 … majority") in sentences
+    assert student.sentence == Mentions("C1 is told … x is 2")
+    assert student.view.routes["C1"].silent == ("S1",), "S2 has replied, with a refusal"
     assert student.leaders == {"S3": 2}
     assert latest_answer(student) == ("C1", "2")
 
@@ -56,7 +62,7 @@ def test_only_a_stale_read_is_answered_by_the_old_leader(capsys):
     names_after(experiment(LAB, 3))
     rows = [line.split() for line in capsys.readouterr().out.splitlines()]
     latency_ms, answer = ({row[0]: row[column] for row in rows} for column in (1, -1))
-    assert answer == {"LOG": "nothing", "READ_INDEX": "nothing", "LEASE": "nothing", "STALE": "0"}
+    assert answer == {"LOG": "nothing", "READ_INDEX": "nothing", "LEASE": "nothing", "STALE": "1"}
     log, read_index, lease, stale = map(int, latency_ms.values())
     assert stale == pytest.approx(lease, rel=0.1)
     assert log == pytest.approx(read_index, rel=0.1) == pytest.approx(2 * lease, rel=0.2)
@@ -67,6 +73,10 @@ def test_a_lease_outlasts_its_leadership_if_the_clock_is_slow():
     assert list(student.view.pending) == ["C1"]
     assert student.view.at_ms - student.view.cut_ms["S1", "S2"] == pytest.approx(400, abs=20)
     assert student.view.servers["S1"].clock_rate == student.view.config.max_clock_drift == 0.1
+    student.click("NextNotable")
+    assert student.sentence == Mentions("S1 answers C1 … lease … its own clock")
+    student.step_until(lambda: not student.view.pending)
+    assert student.sentence == Mentions("C1 is told … x is 1 … stale")
     student.play_for(500)
     assert not student.violated
     assert latest_answer(student) == ("C1", "1")
@@ -76,7 +86,7 @@ def test_a_lease_outlasts_its_leadership_if_the_clock_is_slow():
 
 def test_only_a_very_slow_clock_gives_the_old_value(capsys):
     cluster = cluster_of(LAB, 5)
-    answers = [line.split(" ", 1)[1] for line in capsys.readouterr().out.splitlines()]
+    answers = [line.split(": ")[1] for line in capsys.readouterr().out.splitlines()]
     assert answers == ["no answer"] * 4 + ["1"] * 3
     write = cluster.recording.operations.query("command == 'SET x 2'")
     assert write["duration_ms"].item() == pytest.approx(300, abs=20)
@@ -84,7 +94,7 @@ def test_only_a_very_slow_clock_gives_the_old_value(capsys):
 
 def test_a_shorter_lease_fails_only_with_the_slowest_clock(capsys):
     names_after(experiment(LAB, 5).replace("=50", "=50, max_clock_drift=0.9"))
-    answers = [line.split(" ", 1)[1] for line in capsys.readouterr().out.splitlines()]
+    answers = [line.split(": ")[1] for line in capsys.readouterr().out.splitlines()]
     assert answers == ["no answer"] * 6 + ["1"]
 
 
@@ -133,7 +143,9 @@ def test_without_sessions_a_repeated_write_undoes_a_later_one():
 
 def test_the_compared_runs_show_different_stores_after_the_retry():
     student = Student(experiment(LAB, 6))
-    student.play_for(400)
+    student.step_until(lambda: "repeat" in student.sentence)
+    assert student.sentence == Mentions("S1 … skips … repeat … C1")
+    student.play_for(200)
     assert student.values("x") == ["2", "2", "2"]
     student.click("SelectRun", run=2)
     assert student.values("x") == ["1", "1", "1"]
@@ -148,6 +160,8 @@ def test_an_answer_from_the_store_contradicts_the_others():
 
 def test_the_lab_opens_with_the_stale_read():
     student = Student(experiment(LAB, 7))
+    assert student.sentence == Mentions("Client Integrity … C3 … index 6")
+    assert student.view.servers["S5"].log[6].command == Set("x", "2")
     assert latest_answer(student) == ("C3", "0")
     assert student.leaders == {"S2": 1, "S5": 2}
     assert student.values("x") == ["2", "0", "2", "2", "2"]

@@ -132,7 +132,8 @@ def test_s4_keeps_its_old_values_and_the_leader_is_ahead_of_its_followers(names)
     before, view = (names["run"].trace.view_at(at_ms) for at_ms in (7_600, 8_800))
     assert view.servers["S4"].encoded_store == before.servers["S4"].encoded_store
     assert view.leader == "S2"
-    assert view.servers["S2"].encoded_store != view.servers["S5"].encoded_store
+    stores = {name: server.encoded_store for name, server in view.servers.items()}
+    assert [name for name in stores if stores[name] == stores["S5"]] == ["S1", "S3", "S5"]
 
 
 def test_overwritten_entries(names):
@@ -142,18 +143,22 @@ def test_overwritten_entries(names):
         for index, entry in created
         if index in committed and (rival := committed[index][0]) != entry
     ]
-    assert names["lost"][["index", "term", "overwritten_by"]].values.tolist() == expected != []
+    assert (
+        names["overwritten"][["index", "term", "overwritten_by"]].values.tolist() == expected != []
+    )
 
 
 def test_the_commands_of_overwritten_entries_are_committed_again_or_still_pending(names):
     entries = names["run"].entries
     committed = entries[entries["committed_at_ms"].notna()]
-    assert names["lost"]["committed_at_ms"].isna().all()
-    uncommitted = set(names["lost"]["command"]) - set(committed["command"])
+    assert names["overwritten"]["committed_at_ms"].isna().all()
+    uncommitted = set(names["overwritten"]["command"]) - set(committed["command"])
     operations = names["run"].operations
     assert (
         list(operations.loc[operations["command"].isin(uncommitted), "outcome"]) == ["pending"] * 2
     )
+    shown = names["rows"].merge(operations[["command", "took_effect"]])
+    assert list(shown["took_effect"]) == [True] * (len(names["rows"]) - 2) + [False] * 2
 
 
 def test_leaders_overlap_but_their_shares_add_up_to_less_than_1(names):
@@ -195,7 +200,7 @@ def test_the_slowest_server_decides_if_the_leader_waits_for_all(names):
     usual.set_link("S5", "S2", delay_ms=(100, 200))
     for _ in range(30):
         usual.client("C1").set("x", 1)
-    assert round(median(names["latency_ms"]) / usual.recording.operations.latency_ms.median()) == 3
+    assert round(names["median_ms"] / usual.recording.operations.latency_ms.median()) == 3
 
 
 def test_the_repeated_run_is_the_same(names):
@@ -209,4 +214,18 @@ def test_followers_commit_later(names):
         .groupby(log["server"] == log["winner"])
         .median()
     )
-    assert delay_ms[False] > delay_ms[True]
+    assert (round(delay_ms[True]), round(delay_ms[False])) == (32, 60)
+
+
+def test_the_first_election_and_each_fault_cause_an_outage(names):
+    run = names["run"]
+    assert len(run.outages) == 1 + len(run.faults) == 8
+    assert round(1 - run.outages["duration_ms"].sum() / run.now_ms, 3) == 0.906
+
+
+def test_the_four_slow_entries_are_committed_after_their_leader_is_lost(names):
+    run = names["run"]
+    slow = run.entries.query("commit_latency_ms > 100")
+    assert len(slow) == 4
+    for entry in slow.itertuples():
+        assert run.outages["to_ms"].between(entry.proposed_at_ms, entry.committed_at_ms).any()

@@ -30,8 +30,8 @@ class Fate(StrEnum):
         COMMITTED: Some server has committed it.
         SAFE: No server has committed it in this run, but every later leader has it. An entry is
             safe once a quorum has saved it during the entry's own term, and so are the entries
-            before it (thesis, appendix B). It is also safe if the run started with logs that let
-            no server win without it.
+            before it (thesis, appendix B). It is also safe if all servers have confirmed it to one
+            leader, or if the run started with logs that let no server win without it.
         OPEN: It is not known to be safe, but a server that has it could still win an election.
         WILL_BE_OVERWRITTEN: It conflicts with a safe entry, so it will never be committed.
         SKIPPED: It is committed, but was not carried out: its session had already seen that command

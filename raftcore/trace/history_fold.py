@@ -79,6 +79,23 @@ def _synced(history: EntryHistory, view: ClusterView, event: ev.Synced) -> Entry
     return _safe_up_to(replace(history, saved=saved), server.log, index)
 
 
+def _confirmed(
+    history: EntryHistory, view: ClusterView, event: ev.ProgressChanged
+) -> EntryHistory | None:
+    """An entry of any term is safe once all servers have confirmed it to one leader (§5.4.2).
+
+    Copies alone would not do: a server in an earlier term can still get a former leader's entries.
+    """
+    if event.match_index <= history.safe_index:
+        return history
+    leader = view.servers[event.server]
+    confirmed = {name: progress.match_index for name, progress in leader.progress.items()}
+    confirmed[event.follower] = event.match_index
+    confirmed[leader.id] = leader.synced_index
+    index = min(confirmed.get(name, 0) for name in view.servers)
+    return _safe_up_to(history, leader.log, index)
+
+
 def _committed(
     history: EntryHistory, view: ClusterView, event: ev.Committed
 ) -> EntryHistory | None:
@@ -175,6 +192,7 @@ HISTORY_FOLDS: Mapping[type[ev.Event], HistoryFold] = {
     ev.Started: _started,
     ev.Created: _created,
     ev.Synced: _synced,
+    ev.ProgressChanged: _confirmed,
     ev.Committed: _committed,
     ev.Applied: _applied,
     ev.Completed: _completed,

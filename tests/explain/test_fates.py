@@ -100,6 +100,17 @@ def test_a_given_entry_can_be_lost_although_all_who_can_win_now_have_it() -> Non
 # ---- an entry and its command
 
 
+@pytest.mark.parametrize("is_s3_up", [True, False])
+def test_an_entry_of_an_earlier_term_is_safe_once_all_have_confirmed_it(is_s3_up: bool) -> None:
+    cluster = by_hand({"S1": "1 2", "S2": "1", "S3": "1 3"}, no_op=False)
+    if not is_s3_up:
+        cluster.crash("S3")
+    cluster.time_out("S1")
+    cluster.run_for(500)
+    assert (cluster.leader, cluster.view.highest_commit) == ("S1", 0)
+    assert entry_fate(cluster.view, "S1", 2) is (Fate.SAFE if is_s3_up else Fate.OPEN)
+
+
 def test_many_holders_of_an_overwritten_entry_are_counted() -> None:
     logs = {f"S{number}": "1 2" if number <= 4 else "1 3" for number in range(1, 10)}
     cluster = Cluster(size=9, seed=2, logs=logs)

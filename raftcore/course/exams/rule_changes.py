@@ -248,11 +248,12 @@ def _harm_lines(violation: Violation, cluster: Cluster, config: Config) -> Itera
     else:
         yield fill(f"Unsafe: {_describe_harm(violation, cluster)}.")
         end_ms = violation.at_ms
-    yield f"\n{setting}"
+    yield f"\n{fill(setting)}"
     yield from map(str, tell_terms(cluster.trace, cluster.trace.position_at(end_ms), inf))
     if is_stuck:
         yield "The run goes on without another fault, and no write succeeds."
-        yield f"\nNothing unsafe was found in {len(RUNS)} random runs, but that is not a proof."
+        yield ""
+        yield fill(f"Nothing unsafe was found in {len(RUNS)} random runs, but that is not a proof.")
         yield from _scope_lines(config)
 
 
@@ -283,7 +284,7 @@ def _key_of(answer: Completed) -> str:
 
 def _no_harm_lines(search: _Search) -> Iterator[str]:
     if search.departures:
-        yield "The change departs from Figure 2, which need not do harm. For example:"
+        yield fill("The change departs from Figure 2, which need not do harm. For example:")
         for name, violation in sorted(search.departures.items()):
             yield fill(f'- {violation.sentence}, which fails the check "{name}".')
         yield ""

@@ -2,10 +2,12 @@
 
 import re
 from typing import Any
+from unittest.mock import Mock
 
 import nbformat
 import pytest
 from helpers.answers import answer_to
+from helpers.mentions import Mentions
 from helpers.notebooks import experiment, names_after
 from helpers.paths import ROOT
 from helpers.student import Student
@@ -21,13 +23,14 @@ LAB = "16_build_on_raft.ipynb"
 def code_of(*numbers: int) -> str:
     """These cells, after the first one, which has the imports. They open no labs."""
     code = "\n".join(experiment(LAB, number) for number in (1, *numbers))
-    return re.sub(r"lab = Lab.*", "pass", code)
+    return re.sub(r"lab = Lab.*|lab\.close.*", "pass", code)
 
 
 def student_after(*numbers: int) -> Student:
     """Runs these cells, after the first one. Only the last one opens its lab."""
     *earlier, last = numbers
-    return Student(f"{code_of(*earlier)}\n{experiment(LAB, last)}")
+    last_code = experiment(LAB, last).replace("lab.close()", "")
+    return Student(f"{code_of(*earlier)}\n{last_code}")
 
 
 def python_blocks(text: str) -> str:
@@ -52,6 +55,16 @@ def test_a_command_runs_once_on_each_server_and_again_after_a_restart():
     cluster.run_for(1_000)
     servers = [event.server for event in cluster.trace if isinstance(event, Called)]
     assert sorted(servers) == ["S1", "S2", "S3", "S3"]
+
+
+def test_steps_show_the_leader_and_then_a_follower_applying_the_command():
+    student = Student(experiment(LAB, 1))
+    assert student.values("visits") == ["1", "1", "1"]
+    student.click("SubmitText", client="C1", text="INCR visits")
+    student.step_until(lambda: "2" in student.values("visits"))
+    assert student.sentence == Mentions("S1 commits … applies")
+    student.step_until(lambda: student.values("visits").count("2") > 1)
+    assert student.sentence == Mentions("learns from S1 … applies")
 
 
 def test_get_and_set_lose_money_although_raft_is_correct():
@@ -81,10 +94,13 @@ def test_a_crash_during_a_transfer_loses_no_money(after_ms: int):
 
 def test_a_transfer_that_only_the_crashed_leader_had_takes_effect_once():
     student = student_after(2, 3, 4)
-    student.click("PauseRun")
+    student.click("SubmitText", client="C1", text="TRANSFER ada bo 500")
+    student.step_until(lambda: not student.view.pending)
+    assert student.sentence == Mentions("C1 … not enough money")
     student.click("SubmitText", client="C1", text="TRANSFER ada bo 5")
-    student.click("NextNotable")
-    assert [server.log.last_index for server in student.view.servers.values()] == [8, 7, 7]
+    student.step_until(lambda: student.view.servers["S1"].log.last_index == 9)
+    assert student.sentence == Mentions("S1 appends … TRANSFER ada bo 5")
+    assert [server.log.last_index for server in student.view.servers.values()] == [9, 8, 8]
     assert list(student.view.pending) == ["C1"]
     student.click("Crash", server=student.view.leader)
     student.play_for(1_000)
@@ -95,6 +111,7 @@ def test_a_transfer_that_only_the_crashed_leader_had_takes_effect_once():
 def test_the_lab_of_the_hunt_opens_with_too_much_money():
     student = student_after(2, 3, 5, 6)
     assert "money_is_kept" in student.notice
+    assert student.sentence == Mentions("money_is_kept … TRANSFER bo bo 30")
     assert (student.values("ada"), student.values("bo")) == (["100"], ["130"])
 
 
@@ -106,6 +123,14 @@ def test_the_hunt_finds_a_transfer_to_the_same_account_on_one_server():
     source, target, _ = transfer.command.arguments
     assert source == target
     assert [violation.property for violation in cluster.violations] == ["money_is_kept"]
+
+
+def test_a_hunt_that_finds_nothing_closes_the_lab_of_the_bug():
+    names = names_after(code_of(2, 3, 5))
+    names["hunt"] = Mock(return_value=None)
+    names["lab"] = Mock()
+    exec(experiment(LAB, 6), names)
+    names["lab"].close.assert_called_once()
 
 
 def test_the_corrected_transfer_passes_the_hunt():
@@ -123,6 +148,7 @@ def test_the_clock_gives_equal_logs_and_different_stores():
     assert len({tuple(server.log) for server in student.view.servers.values()}) == 1
     assert len(set(student.values("login")) - {None}) == 3
     assert "Deterministic Commands" in student.notice
+    assert student.sentence == Mentions("STAMP login … entries are the same")
 
 
 def test_the_time_of_the_entry_gives_equal_stores():

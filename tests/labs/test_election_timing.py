@@ -4,6 +4,7 @@ import statistics
 from typing import Any
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.notebooks import experiment, names_after, names_after_analysis
 from helpers.student import Student
 
@@ -15,17 +16,22 @@ def names() -> dict[str, Any]:
     return names_after_analysis(LAB)
 
 
-def test_equal_timeouts_elect_nobody_until_a_person_helps():
+def test_equal_timeouts_elect_nobody():
     student = Student(experiment(LAB, 1), slice_ms=5)
     for _ in range(10):
         student.play_for(1_000)
     assert student.leaders == {}
     assert min(server.current_term for server in student.view.servers.values()) > 60
-    _, timeout_ms = student.view.servers["S3"].timer_ms
-    student.play_until(lambda: student.view.at_ms >= timeout_ms + 75)  # the next arc is half full
-    student.click("TimeOut", server="S3")
+
+
+@pytest.mark.parametrize("server", ["S1", "S2", "S3", "S4", "S5"])
+def test_whoever_is_timed_out_before_play_wins(server: str):
+    student = Student(experiment(LAB, 1))
+    student.click("TimeOut", server=server)
+    student.play_until(lambda: student.leaders)
+    assert student.sentence == Mentions(f"{server} leads term 1")
     student.play_for(500)
-    assert list(student.leaders) == ["S3"]
+    assert student.leaders == {server: 1}
 
 
 def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):

@@ -1,11 +1,14 @@
 """What lab 17 says about its problems."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.notebooks import code_cells, names_after
+from helpers.student import Student
 
 from raftcore import AppendEntries, Cluster
 from raftcore.checks import Fate, can_win, entry_fate
 from raftcore.course import can_arise
+from raftcore.fuzz.reports.terms.chapter import LINE_WIDTH
 from raftcore.vocabulary.events import EntriesAppended, MessageSent
 
 ARISE, STORY, WINNERS, SAFE, REPAIR, *CHANGES, NEW_PROBLEM = code_cells("17_exam_problems.ipynb")
@@ -31,6 +34,44 @@ def test_s3_gets_the_entry_of_term_2_in_term_4():
     assert (last.first_index, trace.view_at(last.at_ms).servers["S3"].current_term) == (2, 4)
 
 
+def test_the_story_opens_after_s5_has_won_and_steps_to_the_late_copy():
+    student = Student(STORY)
+    assert student.sentence == Mentions("S5 leads term 3")
+    assert [name for name, log in student.logs.items() if log == "1 2"] == ["S1"]
+    student.step_until(lambda: student.leaders == {"S1": 4})
+    student.step_until(lambda: student.logs["S3"] == "1 2")
+    assert student.sentence == Mentions("S3 appends entry 2 … S1")
+    assert student.view.servers["S3"].current_term == 4
+
+
+def test_no_lab_shows_the_fates_of_part_4_during_part_3():
+    assert "lab" not in names_after(WINNERS)
+
+
+def test_steps_show_s1_deleting_entry_3_and_the_new_entry_ends_up_safe(capsys):
+    student = Student(SAFE)
+    assert max(map(len, capsys.readouterr().out.splitlines())) <= LINE_WIDTH
+    student.click("TimeOut", server="S4")
+    student.step_until(lambda: student.leaders)
+    assert student.sentence == Mentions("S4 leads")
+    student.step_until(lambda: student.logs["S1"] != "1 1 2 2 2")
+    assert student.sentence == Mentions("S1 deletes entries 3–5 … S4")
+    student.play_for(100)
+    assert entry_fate(student.view, "S1", 3) is Fate.SAFE
+
+
+def test_steps_show_both_requests_of_the_repair_in_flight():
+    student = Student(REPAIR)
+    seen = set()
+    while student.logs["S2"] != student.logs["S1"]:
+        student.click("NextNotable")
+        messages = [it.message for it in student.view.messages.values() if it.target == "S2"]
+        requests = [it for it in messages if isinstance(it, AppendEntries)]
+        seen |= {(it.prev_log_index, it.prev_log_term) for it in requests}
+    assert seen == {(4, 4), (2, 1)}
+    assert student.sentence == Mentions("S2 deletes entries 3–5 … S1")
+
+
 def test_s4_can_win_and_overwrites_an_entry_that_a_majority_has():
     assert can_win(names_after(WINNERS)["cluster"].view) == ("S1", "S2", "S4")
     cluster = names_after(SAFE)["cluster"]
@@ -54,3 +95,5 @@ def test_the_follower_is_repaired_and_nothing_is_committed():
 def test_each_verdict_belongs_to_one_change():
     names = names_after("\n".join(CHANGES))
     assert [names[name].verdict for name in "abc"] == ["unsafe", "stuck", "no harm found"]
+    lines = [line for name in "abc" for line in str(names[name]).splitlines()]
+    assert max(map(len, lines)) <= LINE_WIDTH

@@ -9,12 +9,14 @@ from itertools import permutations
 from typing import Any
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.notebooks import code_cells
 from helpers.waiting import wait_until
 
 from raftcore import PRODUCTION, Cluster
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.play.player_commands import handle_command
+from widgets.views.narration.sentences import narrate
 
 CELLS = code_cells("13_live.ipynb")
 
@@ -52,6 +54,10 @@ def test_stepping_back_reaches_the_crash_and_the_servers_go_on_meanwhile(names):
         handle_command(player, {"type": "PreviousNotable"})
 
     assert player.playhead.shown_ms == crash_ms
+    while not any(server.id != first for server in player.playhead.view.leaders):
+        handle_command(player, {"type": "NextNotable"})
+    moment = player.playhead.moments[0]
+    assert narrate(moment.branch.run.trace, moment.position).text == Mentions("leads term")
     events = len(cluster.recording.trace)
     wait_until(lambda: len(cluster.recording.trace) > events)
 

@@ -7,9 +7,10 @@ from typing import Any
 
 import nbformat
 import pytest
+from helpers.mentions import Mentions
 from helpers.needs import needs, needs_pysyncobj
 from helpers.notebooks import code_cells, names_after
-from helpers.student import Student
+from helpers.student import MOST_STEPS, Student
 
 from raftcore._support.lab_files import LABS
 from raftcore.course import Tutorial
@@ -72,7 +73,9 @@ def test_without_pysyncobj_the_lab_says_what_to_install_and_goes_on(monkeypatch,
 
     assert names["cluster"].leader
     assert "PySyncObj" not in names["nodes"]
-    command = re.search(r"pip install pysyncobj==[\d.]+", capsys.readouterr().out)[0]
+    command = re.search(
+        r"pip install pysyncobj==[\d.]+", " ".join(capsys.readouterr().out.split())
+    )[0]
     assert command in (LABS / LAB).read_text(encoding="utf-8")
 
 
@@ -133,6 +136,7 @@ def test_the_first_hunt_finds_the_wrong_entry_with_one_server_and_one_command(an
 def test_the_second_hunt_finds_an_entry_that_only_the_leader_has():
     student = student_after_hunt("Fix1")
     assert "Committed Is Durable" in student.notice
+    assert student.sentence == Mentions("Committed Is Durable … S1")
     assert student.logs == {"S1": "1", "S2": "", "S3": ""}
     assert student.view.servers["S1"].commit_index == 1
     student.click("StepBack")
@@ -145,6 +149,7 @@ def test_the_third_hunt_finds_a_commit_index_that_goes_back_after_a_partition(ca
     student = student_after_hunt("Fix2")
     assert "cluster.partition(" in capsys.readouterr().out
     assert "Monotonic Commit" in student.notice
+    assert student.sentence == Mentions("Monotonic Commit … S3")
     assert student.view.servers["S3"].commit_index == 3
     student.click("StepBack")
     request = next_message_to(student, "S3")
@@ -173,7 +178,7 @@ def test_a_hunt_without_choices_finds_the_forgotten_vote_first():
 
 def test_the_first_hunt_names_the_mistake_and_its_one_step(answers):
     said: list[str] = []
-    found = hunt(node=Tutorial, cores=1, on_progress=said.append, **answers["QUICK"])
+    found = hunt(node=Tutorial, on_progress=said.append, **answers["QUICK"])
     assert said[-1] == "seed 0: Entry is applied wrongly"
     assert "1 step, shrunk from" in str(found)
 
@@ -186,5 +191,15 @@ def test_the_first_command_goes_straight_to_the_leader_and_waits_there_for_a_hea
     assert student.view.at_ms - begun_ms <= student.view.config.delay_ms[1]
     log = student.view.servers[student.view.leader].log
     assert log[log.last_index].command == Set("x", "1")
-    student.play_for(5)
-    assert not any(getattr(it.message, "entries", ()) for it in student.view.messages.values())
+    assert student.sentence == Mentions("appends … SET x 1")
+    appended_ms = student.view.at_ms
+    presses = 0
+    while not any(getattr(it.message, "entries", ()) for it in student.view.messages.values()):
+        student.click("StepForward")
+        presses += 1
+        assert presses <= MOST_STEPS
+    assert student.view.at_ms - appended_ms > 5
+    crashed = student.view.leader
+    student.click("Crash", server=crashed)
+    student.play_until(lambda: student.leaders)
+    assert student.sentence == Mentions("leads term 2")

@@ -103,9 +103,13 @@ def test_the_story_is_told_in_both_directions(open_page, failover):
     forward.click()
     expect(told).to_contain_text("becomes a candidate in term 1")
     forward.click()
+    expect(told).to_contain_text("votes for")
+    forward.click()
+    expect(told).to_contain_text("majority (3 of 5)")
+    forward.click()
     expect(told).to_contain_text("leads term 1")
     back.click()
-    expect(told).to_contain_text("becomes a candidate in term 1")
+    expect(told).to_contain_text("majority (3 of 5)")
 
 
 EARLY_FRAMES = (

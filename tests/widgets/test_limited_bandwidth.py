@@ -117,5 +117,5 @@ def test_the_narration_promises_no_entry_when_the_leader_probes_without_one():
         and type(event.message) is AppendEntries
         and not event.message.entries
     ]
-    assert any("refused" in sentence for sentence in sentences)
+    assert any("refusal" in sentence for sentence in sentences)
     assert not any("sends entry" in sentence for sentence in sentences)

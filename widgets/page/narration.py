@@ -18,15 +18,17 @@ def narrations_of(
     run: Run, notable_events: NotableEvents, check_report: CheckReport
 ) -> list[dict[str, Any]]:
     """The sentences, each with its times and the servers and log entry that it is about."""
-    events = [event for event in notable_events.all() if event.kind not in STEP_ONLY_KINDS]
-    events.sort(key=lambda event: event.position)
+    events = sorted(notable_events.all(), key=lambda event: event.position)
     thinned_events = thinned(
         events, MAX_SENTENCES, lambda event: event.at_ms, lambda event: {event.kind: event.at_ms}
     )
     times_ms = {event.at_ms for event in thinned_events}
+    playing_times_ms = {event.at_ms for event in events if event.kind not in STEP_ONLY_KINDS}
+    step_only_times_ms = times_ms - playing_times_ms
     cause = check_report.failure.cause if check_report.failure else None
     if cause and cause.servers:
         times_ms.add(cause.at_ms)
+        step_only_times_ms.discard(cause.at_ms)
     frames = (frame_at(run, at_ms, check_report) for at_ms in sorted(times_ms))
     narrations = [(frame.view, narration_of(frame)) for frame in frames]
     initial_view = run.trace.view_at(0)
@@ -39,6 +41,7 @@ def narrations_of(
             "text": narration.text,
             "servers": list(narration.servers),
             "entry": narration.entry,
+            "step_only": view.at_ms in step_only_times_ms,
         }
         sentences.append(sentence)
     return sentences

@@ -47,8 +47,8 @@
  */
 
 /**
- * @typedef {{ at_ms: number, until_ms: number, text: string, servers: string[], entry: number }}
- *   Narration
+ * @typedef {{ at_ms: number, until_ms: number, text: string, servers: string[], entry: number,
+ *   step_only: boolean }} Narration A step-only one is shown only at its exact time.
  */
 /** @typedef {{ position: number, at: number, kind: string }} Row An event of the trace. */
 /** @typedef {Row & { who: string[], text: string }} Line */
@@ -242,10 +242,12 @@ export class ReplayData {
   narrationAt(now) {
     const { narrations } = this.run;
     const index = countUpTo(this.narrationTimes, now) - 1;
-    const isOld = now > Math.round(narrations[index].until_ms * 1000);
+    let shown = index;
+    while (shown > 0 && narrations[shown].step_only && this.narrationTimes[shown] < now) shown--;
+    const isOld = now > Math.round(narrations[shown].until_ms * 1000);
     const { text, servers, entry } = isOld
       ? { text: "", servers: [], entry: 0 }
-      : narrations[index];
+      : narrations[shown];
     return {
       text,
       servers,

@@ -73,7 +73,7 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
             is_new = view.servers[event.target].log.base_index < event.message.last_included_index
             if is_new and event.target not in receivers:
                 receivers.add(event.target)
-                status = f"{event.target} has a part of the snapshot"
+                status = f"{event.target} has a piece of the snapshot"
         elif isinstance(event, Crashed) and event.server in receivers:
             crashed_receivers.add(event.server)
             status = f"{event.server} crashed during a transfer"
@@ -156,10 +156,7 @@ SNAPSHOTS = (
         judge=judge_interrupted_snapshot,
         hints=(
             "Pause, restart {other}, and click › to see it refuse the entries of {leader}.",
-            (
-                "Go on one event at a time, with the key → or the button to the left of the speed, "
-                "until the lab says that {other} has a part. Then crash it."
-            ),
+            "Click › until the first piece of the snapshot reaches {other}. Then crash it.",
             "Restart it again, and click Play. The transfer starts from the beginning.",
         ),
         solution=solve_interrupted_snapshot,

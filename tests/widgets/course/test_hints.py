@@ -68,12 +68,12 @@ class Student:
         self.cluster.run_until(until, 30_000)
         self.cluster.run_for(REACTION_S * ms_per_s)
 
-    def step(self, until: Callable[[], object], label: str = "›") -> None:
+    def step(self, until: Callable[[], object]) -> None:
         for _ in range(MOST_CLICKS):
             if until():
                 return
-            self.click(label, {"›": "NextNotable", "→": "StepForward"}[label])
-        pytest.fail(f"{label} does not stop where the hint says")
+            self.click("›", "NextNotable")
+        pytest.fail("› does not stop where the hint says")
 
     def in_flight(self, kind: type) -> list[int]:
         """The messages of this kind, without heartbeats and those that open a session."""
@@ -221,7 +221,7 @@ def interrupted_snapshot(me: Student) -> None:
     start = len(me.cluster.trace)
     me.on("Restart", me.other)
     me.step(lambda: any(isinstance(event, AppendRefused) for event in me.cluster.trace[start:]))
-    me.step(partial(me.reads, "has a part"), "→")
+    me.step(partial(me.reads, "has a piece"))
     me.on("Crash", me.other)
     me.on("Restart", me.other)
 

@@ -28,6 +28,7 @@ test("a moment has the latest narration before it, and the next and previous are
     text: `at ${at_ms}`,
     servers: [],
     entry: 0,
+    step_only: at_ms === 10,
   }));
   const empty = { n: [], at: [], kind: [], message: [], durations: [] };
   const run = /** @type {any} */ ({
@@ -40,8 +41,8 @@ test("a moment has the latest narration before it, and the next and previous are
     end: 30_000,
   });
   const data = new ReplayData(run);
-  const told = [0, 9_999, 10_000, 30_000].map((now) => data.narrationAt(now).text);
-  assert.deepEqual(told, ["at 0", "at 0", "at 10", "at 25"]);
+  const told = [0, 9_999, 10_000, 10_001, 30_000].map((now) => data.narrationAt(now).text);
+  assert.deepEqual(told, ["at 0", "at 0", "at 10", "at 0", "at 25"]);
   const forward = [0, 10_000, 25_000].map((now) => data.nextNarration(now, true));
   assert.deepEqual(forward, [10_000, 25_000, 25_000]);
   const back = [0, 10_000, 30_000].map((now) => data.nextNarration(now, false));

@@ -11,13 +11,17 @@ from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import RunChecker
 
 
-def sentences(run: Run) -> list[str]:
+def narrations(run: Run) -> list[dict]:
     notable, checked = (
         NotableEvents(run.trace),
         RunChecker(run).report_at(len(run.trace), paused=False, view=run.view),
     )
     notable.update(len(run.trace), checked.first_violations)
-    return [one["text"] for one in narrations_of(run, notable, checked)]
+    return narrations_of(run, notable, checked)
+
+
+def sentences(run: Run) -> list[str]:
+    return [one["text"] for one in narrations(run)]
 
 
 def test_each_notable_moment_has_a_sentence():
@@ -25,11 +29,13 @@ def test_each_notable_moment_has_a_sentence():
     cluster.run_until(lambda cluster: cluster.leader is not None)
     leader = cluster.leader
     cluster.crash(leader)
-    beginning, candidacy, election, crash = sentences(cluster)
+    beginning, candidacy, vote, election, crash = sentences(cluster)
     assert beginning.startswith("All servers start as followers.")
     assert candidacy == Mentions(f"{leader} … candidate … term 1")
+    assert vote == Mentions(f"votes for {leader} … majority")
     assert f"{leader} leads term 1," in election
     assert crash.startswith(f"{leader}, the leader of term 1, crashes.")
+    assert [one["text"] for one in narrations(cluster) if one["step_only"]] == [vote]
 
 
 def test_a_violation_is_told():

@@ -244,7 +244,9 @@ PROMISES: dict[str, Callable[..., bool]] = {
     "is not safe yet": some_server_lacks_it,
     # ---- commits
     "<S> commits entry <N> once it knows": commits_when_confirmed,
-    "<S> leads term [^.]*. It commits it together with entry <N>, once": commits_when_confirmed,
+    r"<S> leads term [^.]*. It commits entry \d+ together with entry <N>, once": (
+        commits_when_confirmed
+    ),
     "<S> has just learned that a majority has stored entry <N>, and is about to": commits_at_once,
     r"<S>, the leader of term \d+, learns it only when": commits_own_term_first,
     r"<S> leads term [^.]*. It has none yet, so entry \d+ waits for[^.]*": commits_own_term_first,

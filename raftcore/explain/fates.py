@@ -248,7 +248,7 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
     opening = f"{holder.id}'s entry {index} is not {'safe' if rival else 'committed'} yet"
     if may_have_lost(holder, index):
         # the view does not say whether the power failed or only the process ended
-        reasons = ["it was not synced, so a power failure may have erased it", "it was not synced"]
+        reasons = ["it was not synced"]
     elif rival is None:
         reasons = [f"no quorum has saved it during term {term}"]
     elif _is_new_leader(view, rival, term):

@@ -240,8 +240,7 @@ def test_counting_copies_of_old_entries_breaks_the_state_machines(slice_ms: floa
     student.click("TimeOut", server="S5")
     student.click("TimeOut", server="S5")
     student.play_to_stop_with(lambda: student.view.servers["S5"].commit_index)
-    assert student.notice == Mentions("Commit Only Own Term … S5")
-    assert "State Machine Safety" in student.violated
+    assert student.sentence == Mentions("State Machine Safety … S5 … SET x2 3 … S1 … SET x2 2")
     assert (student.logs["S1"], student.logs["S5"]) == ("1 2 4", "1 3 5")
     assert student.values("x2")[-1] == "3"
 

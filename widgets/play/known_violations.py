@@ -13,9 +13,17 @@ class KnownViolations:
         self._count = 0
 
     def accept(self, moment: RunMoment) -> str:
-        """Mark the violations up to this moment as seen. Returns the first new one, or ""."""
+        """Mark the violations up to this moment as seen. Returns a new one, or "".
+
+        A property's first violation is preferred to one more of a property that the user has seen.
+        """
         violations = moment.branch.checker.violations_at(moment.position)
-        new_violations = violations[self._count :] if moment.branch is self.branch else ()
+        seen_count = self._count if moment.branch is self.branch else len(violations)
         self.branch = moment.branch
         self._count = len(violations)
-        return violation_text(new_violations[0].violation) if new_violations else ""
+        new_violations = [report.violation for report in violations[seen_count:]]
+        if not new_violations:
+            return ""
+        seen_properties = {report.violation.property for report in violations[:seen_count]}
+        news = (new for new in new_violations if new.property not in seen_properties)
+        return violation_text(next(news, new_violations[0]))

@@ -251,9 +251,8 @@ class MonotonicTerm(Invariant):
             )
         sentence = (
             f"{server.id} restarted with a wiped disk, and went back from term "
-            f"{server.synced_term} to term {term}. Raft assumes stable storage, so replace "
-            "such a server: remove it, and instead of restarting it, make a new one with "
-            "create_server or add_server"
+            f"{server.synced_term} to term {term}. Raft assumes stable storage: remove "
+            "such a server, and add a new one"
         )
         return self.violation(
             position, event, sentence, (server.id,), server.synced_at, server.wiped_at

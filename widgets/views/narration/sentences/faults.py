@@ -29,9 +29,7 @@ def crashed(event: events.Crashed, context: EventContext) -> Narration:
     if server.role is Role.LEADER:
         subject += f", the leader of term {server.current_term},"
     if not event.power_loss:
-        text = (
-            f"The process of {subject} ends. Its disk keeps everything that was written. Figure 2"
-        )
+        text = f"The process of {subject} ends. Its files keep even what is not synced. Figure 2"
         return Narration(text, (event.server,))
     if server.disk and server.disk.loses_writes:
         disk_text = "may lose even what was synced"

@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.drawn_views import draw_ring
+from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment
 from helpers.student import Student
 
@@ -27,15 +28,16 @@ def test_a_new_server_stays_a_learner_until_the_student_goes_on():
     assert student.values("x") == ["1", "1", "1"]
     student.click("AddServer", voter=True)
     assert not student._player.playing
-    for _ in range(2):
-        assert student.view.configuration.learners == ("S4",)
-        assert student.logs["S4"] == ""
-        student.click("NextNotable")
+    assert student.sentence == Mentions("S4 is a learner")
+    assert student.logs["S4"] == ""
+    student.step_until(lambda: student.logs["S4"])
     assert student.view.configuration.learners == ("S4",)
     assert student.logs["S4"] == student.logs["S1"]
     student.click("NextNotable")
     assert student.view.configuration.voters == ("S1", "S2", "S3", "S4")
     assert student.values("x") == ["1", "1", "1", "1"]
+    student.click("NextNotable")
+    assert student.sentence == Mentions("complete … S1, S2, S3 and S4")
 
 
 def test_four_servers_survive_one_crash():
@@ -57,6 +59,16 @@ def test_the_rows_below_the_ring_show_all_old_servers_and_one_new_one():
         for group in ring["membership"]["groups"]
     }
     assert counted == {"old": ["S1", "S2", "S3"], "new": ["S3"]}
+
+
+def test_the_steps_stop_where_one_link_has_completed_the_change():
+    student = Student(experiment(LAB, 2))
+    student.click("SetLink", source="S1", target="S4", up=True)
+    student.click("SetLink", source="S4", target="S1", up=True)
+    student.step_until(lambda: "complete" in student.sentence)
+    assert student.sentence == Mentions("S3, S4 and S5")
+    student.step_until(lambda: not student.leaders)
+    assert student.sentence == Mentions("S1 … no longer a voter … steps down")
 
 
 @pytest.mark.parametrize("waited_ms", [0, 2_000])
@@ -84,12 +96,12 @@ def test_either_majority_shows_two_leaders_of_one_term(side: str):
     student.click("Partition", groups=[sorted(old_majority), sorted(others)])
     student.play_to_stop()
     [first] = student.leaders
+    assert student.sentence == Mentions(f"Joint Quorum … {first} became leader")
     committed = student.view.servers[first].commit_index
     student.play_to_stop()
     assert student.view.servers[first].commit_index > committed
     student.play_to_stop()
-    assert "Joint Quorum" in student.notice
-    assert "Election Safety" in student.violated
+    assert student.sentence == Mentions("Election Safety … both became leader")
     assert sorted(leader in old_majority for leader in student.leaders) == [False, True]
     assert len(set(student.leaders.values())) == 1
     assert not any(server["lacks_majority"] for server in draw_ring(student.view)["servers"])
@@ -108,11 +120,23 @@ def test_the_ring_and_the_logs_agree_about_a_removed_candidate():
     assert places_in_ring(cluster.view)["S3"] == "outsider"
 
 
-def test_a_removed_server_disturbs_only_without_protection(capsys):
-    cluster_of(LAB, 4)
-    without, protected = (int(line.split()[-1]) for line in capsys.readouterr().out.splitlines())
-    assert without > 5
-    assert protected == 0
+def test_a_removed_server_deposes_the_leader_again_and_again():
+    student = Student(experiment(LAB, 4))
+    [leader] = student.leaders
+    sentences = student.step_until(lambda: not student.leaders)
+    assert sentences[0] == Mentions("S3 … candidate")
+    assert student.sentence == Mentions(f"{leader} … S3 … term 2 … steps down")
+    student.play_for(1_000)
+    assert student.view.servers[leader].current_term > 4
+    assert "S3" not in student.leaders
+
+
+def test_pre_vote_and_stickiness_keep_the_leader():
+    student = Student(experiment(LAB, 4).replace("safe = False", "safe = True"))
+    leaders = student.leaders
+    assert leaders
+    student.play_for(1_000)
+    assert student.leaders == leaders
 
 
 def test_a_removed_leader_completes_the_change():

@@ -1,28 +1,43 @@
 """What lab 06 says about its clusters, after what it asks the student to do."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, run_cell
 from helpers.student import Student, on_any_machine
 
 from raftcore import RECIPES
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.explain.fates import fate_text
 from raftcore.storage.sim_disk import SECTOR_BYTES
 from widgets.text.cluster_status import cluster_status
 
 LAB = "06_persistence.ipynb"
+AFTER_FORGETTING = {"Monotonic Term", "Committed Is Durable"}
 COLUMNS = 58
 """The characters that fit into a line of output on a laptop, while a lab is docked."""
 
 
 @pytest.mark.parametrize("power_loss, left", [(False, 3), (True, 2)])
 def test_an_entry_without_a_sync_survives_only_the_end_of_the_process(power_loss: bool, left: int):
+    student = Student(experiment(LAB, 1))
+    assert student.leaders == {"S1": 1}
+    assert list(student.logs.values()) == ["1 1 1", "1 1", "1 1"]
+    assert student.view.servers["S1"].synced_index == 2
+    assert not any(getattr(sent.message, "entries", ()) for sent in student.view.messages.values())
+    student.click("Crash", server="S1", power_loss=power_loss)
+    assert student.sentence == Mentions("S1 … synced")
+    assert ("disk" in student.sentence) == power_loss, "a killed process leaves it in memory"
+    student.click("Restart", server="S1")
+    assert student.sentence == Mentions(f"S1 restarts … up to entry {left}")
+    assert student.view.servers["S1"].log.last_index == left
+
+
+def test_the_fate_of_a_killed_servers_entry_blames_no_power_failure():
     cluster = cluster_of(LAB, 1)
-    assert cluster.leader == "S1"
-    assert [server.log.last_index for server in cluster.view.servers.values()] == [3, 2, 2]
-    assert not any(getattr(sent.message, "entries", ()) for sent in cluster.view.messages.values())
-    cluster.crash("S1", power_loss=power_loss)
-    cluster.restart("S1")
-    assert cluster.view.servers["S1"].log.last_index == left
+    cluster.crash("S1", power_loss=False)
+    text = fate_text(cluster.view, "S1", 3)
+    assert text == Mentions("entry 3 … not synced")
+    assert "power" not in text
 
 
 def test_the_third_slow_disk_delays_the_client(capsys):
@@ -46,9 +61,11 @@ def test_no_output_wraps_beside_the_docked_lab(number: int, capsys):
 
 def test_only_the_value_without_an_answer_is_lost_and_sent_again():
     student = Student(experiment(LAB, 3))
-    assert list(student.logs.values()) == ["1 1 1 1", "1 1 1", "1 1 1"]
-    student.step_until(lambda: student.logs["S1"] != "1 1 1 1")
-    assert (student.leaders, student.logs["S1"]) == ({"S3": 2}, "1 1 1 2")
+    assert list(student.logs.values()) == ["1 1"] * 3
+    assert list(student.view.pending) == ["C1"]
+    student.play_until(lambda: student.values("x") == ["1"] * 3)
+    student.play_until(lambda: "2" in student.values("x"))
+    assert student.sentence == Mentions("S3 commits … answers C1")
     student.play_until(lambda: student.values("x") == ["2"] * 3)
 
 
@@ -61,6 +78,7 @@ def test_the_records_of_the_file_begin_where_the_lab_says():
     ]
     assert content.startswith(b"raft-wal")
     assert begins == [16, 56, 109]
+    assert len(content) == 176, "the cell prints so many bytes"
     for begin, text in zip(
         begins, (b"hard_state\x01\xa2S1", b"log_suffix\x01", b"log_suffix\x02"), strict=True
     ):
@@ -89,11 +107,14 @@ def test_the_lab_stops_with_two_leaders_of_one_term_if_a_disk_forgets(slice_ms: 
     student = Student(experiment(LAB, 7), slice_ms)
     elect_s1_and_restart_its_voter(student)
     student.play_to_stop()
-    assert "S3" in student.notice
-    assert "Monotonic Term" in student.notice
+    assert student.sentence == Mentions("Monotonic Term … S3 … term 0")
     assert "announcing" not in cluster_status(student.view).text, "S1 has committed an entry"
     student.click("TimeOut", server="S2")
-    student.play_to_stop_with(lambda: "S2" in student.leaders)
+    student.play_to_stop()
+    assert student.sentence == Mentions("Vote Once … S3 … S1 … S2 … term 1")
+    student.play_to_stop()
+    assert student.sentence == Mentions("Election Safety … S1 and S2 … term 1")
+    assert student.violated == {*AFTER_FORGETTING, "Vote Once", "Election Safety"}
     assert student.leaders == {"S1": 1, "S2": 1}
     assert "can commit" not in cluster_status(student.view).text, "both depend on S3"
 
@@ -106,19 +127,27 @@ def test_a_sound_disk_prevents_the_second_leader():
     assert student.leaders == {"S1": 1}
 
 
-@pytest.mark.parametrize("leader_crashes, paid", [(False, "yes"), (True, None)])
-def test_a_wipe_loses_the_write_only_without_the_leader(leader_crashes: bool, paid: str | None):
-    cluster = cluster_of(LAB, 8)
-    assert cluster.view.latest_leader.id == "S1"
-    if leader_crashes:
-        cluster.crash("S1")
-        cluster.restart("S2", "S3")
-    else:
-        cluster.restart("S2")
-    cluster.run_for(1_500)
-    assert cluster.servers["S2"].kv_store["x"] == 1
-    assert cluster.servers["S2"].kv_store.get("paid") == paid
-    assert cluster.violations[0].property == "Monotonic Term"
+def test_a_running_leader_gives_a_wiped_server_the_write_back():
+    student = Student(experiment(LAB, 8))
+    assert student.leaders == {"S1": 1}
+    student.click("Restart", server="S2")
+    assert student.sentence == Mentions("Monotonic Term … S2 … wiped … add a new one")
+    student.play_until(lambda: student.values("paid")[1] == "yes")
+    assert student.values("x")[1] == "1"
+    assert student.violated == AFTER_FORGETTING
+
+
+@on_any_machine
+def test_a_wipe_loses_the_write_without_the_leader(slice_ms: float):
+    student = Student(experiment(LAB, 8), slice_ms)
+    student.click("Crash", server="S1")
+    student.click("Restart", server="S2")
+    student.click("Restart", server="S3")
+    student.play_to_stop()
+    assert list(student.leaders) == ["S3"]
+    assert student.sentence == Mentions("Leader Completeness … S3 … lacks SET paid yes")
+    student.play_to_stop_with(lambda: student.values("x")[1] == "1")
+    assert student.values("paid")[1:] == [None, None]
 
 
 def test_replacing_a_wiped_member_is_safe():
@@ -130,6 +159,7 @@ def test_replacing_a_wiped_member_is_safe():
 def test_the_recipe_of_exercise_1_elects_a_leader_without_the_acknowledged_value():
     cluster = RECIPES["Disk that loses writes"].cluster()
     assert list(cluster.recording.operations["outcome"]) == ["ok"]
+    assert not cluster.servers["S1"].alive
     cluster.run_for(1_000)
     assert cluster.leader in ("S2", "S3")
     assert not cluster.view.servers[cluster.leader].encoded_store

@@ -1,7 +1,10 @@
 """What lab 07 says about its clusters, after what it asks the student to do."""
 
-from helpers.notebooks import cluster_of, experiment, run_cell
-from helpers.student import Student, on_any_machine
+import re
+
+from helpers.mentions import Mentions
+from helpers.notebooks import cluster_of, experiment
+from helpers.student import Student
 
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.vocabulary.events import MessageSent, SnapshotInstalled
@@ -11,19 +14,21 @@ LAB = "07_snapshots.ipynb"
 
 
 def test_snapshots_keep_the_file_small(capsys):
-    run_cell(experiment(LAB, 1).replace("number % 75 == 0", "True"))
-    sizes = [int(line.split()[1].replace(",", "")) for line in capsys.readouterr().out.splitlines()]
-    assert 20_000 < sizes[299] < 21_000
-    assert 3_500 < max(sizes[300:]) < 4_000
-    assert sizes[-1] < 300
+    cluster_of(LAB, 1)
+    lines = capsys.readouterr().out.replace(",", "").splitlines()
+    without, _, final, largest = (int(re.findall(r"\d+", line)[-1]) for line in lines)
+    assert 20_000 < without < 21_000
+    assert 3_500 < largest < 4_000
+    assert final < 300
 
 
 def test_a_follower_takes_a_snapshot_alone():
-    cluster = cluster_of(LAB, 2)
-    assert cluster.leader != "S2"
-    cluster.take_snapshot("S2")
-    cluster.run_for(100)
-    snapshots = {name: server.snapshot for name, server in cluster.view.servers.items()}
+    student = Student(experiment(LAB, 2))
+    assert "S2" not in student.leaders
+    student.click("TakeSnapshot", server="S2")
+    assert student.sentence == Mentions("S2 … entry 6 … snapshot")
+    student.play_for(100)
+    snapshots = {name: server.snapshot for name, server in student.view.servers.items()}
     assert snapshots["S1"] is snapshots["S3"] is None
     assert (snapshots["S2"].last_included_index, dict(snapshots["S2"].encoded_store)) == (
         6,
@@ -43,6 +48,20 @@ def test_the_follower_gets_a_snapshot_in_pieces():
     assert len(cluster.view.servers["S3"].encoded_store) == 8
 
 
+def test_the_steps_stop_at_the_switch_to_the_snapshot_and_at_its_pieces():
+    student = Student(experiment(LAB, 3))
+
+    def pieces() -> list[InstallSnapshot]:
+        messages = (sent.message for sent in student.view.messages.values())
+        return [message for message in messages if isinstance(message, InstallSnapshot)]
+
+    student.step_until(pieces)
+    assert student.sentence == Mentions("S3 needs entry 2 … gone … snapshot … pieces")
+    first, last = student.step_until(lambda: student.values("x7")[2])
+    assert first == Mentions("first piece … S3 … 64 bytes")
+    assert last == Mentions("S3 installs … snapshot")
+
+
 def test_a_follower_that_missed_20_commands_needs_a_snapshot(capsys):
     cluster = cluster_of(LAB, 4)
     assert [it.server for it in cluster.trace if isinstance(it, SnapshotInstalled)] == ["S2"]
@@ -51,20 +70,15 @@ def test_a_follower_that_missed_20_commands_needs_a_snapshot(capsys):
     ] * 2
 
 
-@on_any_machine
-def test_the_lab_stops_when_a_late_snapshot_has_removed_a_confirmed_entry(slice_ms: float):
-    student = Student(experiment(LAB, 5), slice_ms)
+def test_a_late_piece_removes_a_committed_entry():
+    student = Student(experiment(LAB, 5))
     [held_id] = student.view.held_ms
     assert student.view.messages[held_id].message.done, "only then Figure 13 reaches step 6"
-    student.play_until(lambda: student.view.servers["S3"].snapshot)
-    student.click("SubmitText", client="C1", text="SET mykey myvalue", through="S1")
-    student.play_until(lambda: student.values("mykey") == ["myvalue"] * 3)
+    assert student.values("y") == ["1"] * 3
     student.click("ReleaseMessage", message=held_id)
-    student.play_to_stop()
     assert [server.log.last_index for server in student.view.servers.values()] == [11, 11, 10]
-    assert "Monotonic Commit" in student.notice
+    assert student.sentence == Mentions("Monotonic Commit … S3 … index 11")
 
 
 def test_the_bug_of_exercise_2_appends_twice():
-    servers = PLANTED_BUGS["29"].reproduce().view.servers.values()
-    assert any(server.encoded_store.get("x", "").endswith("++") for server in servers)
+    assert PLANTED_BUGS["29"].reproduce().servers["S2"].kv_store["x"] == "-++"

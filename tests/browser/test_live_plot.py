@@ -54,7 +54,8 @@ SLOW_DOWN_ONE_DRAWING = """async () => {
 
 def hover_over_first_entry(plot: Locator) -> str:
     plot.page.mouse.move(0, 0)
-    plot.locator(".x3y3 .barlayer .point").first.hover(force=True)
+    # The first box is the band above the entries.
+    plot.locator(".x3y3 .barlayer .point").nth(1).hover(force=True)
     return plot.locator(".hoverlayer").text_content() or ""
 
 

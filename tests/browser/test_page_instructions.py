@@ -63,7 +63,7 @@ def offers(tables: dict[str, Any]) -> set[str]:
     return {
         *(key["about"] for key in keys if key.get("acts")),
         *(control["about"] for control in tables["CONTROL_TEXTS"].values()),
-        *(tables["PLAYBACK"][name] for name in ("undo", "fork", "save", "load", "faults")),
+        *(tables["PLAYBACK"][name] for name in ("nothingToUndo", "fork", "save", "load", "faults")),
         tables["FAULTS"]["crash"],
         tables["FAULTS"]["partition"],
         tables["COMMANDS"]["submit"],

@@ -9,7 +9,6 @@ from msgspec import Struct
 from raftcore.trace.faults import FaultTracker
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.link_state import Link
-from widgets.text.commands import server_ranges
 from widgets.text.faults import CUT, disk_fault_texts
 
 Direction: TypeAlias = tuple[Address, Address]
@@ -51,12 +50,11 @@ def _partition_faults(groups: list[list[ServerId]]) -> Iterator[ServerFault]:
         return
     sizes = [len(group) for group in groups]
     for group in groups:
-        others = server_ranges(name for side in groups if side is not group for name in side)
         for server in group:
             if len(group) == 1:
                 yield ServerFault(server, "cut", ("cut off",))
             elif len(group) < max(sizes):
-                yield ServerFault(server, "cut", (f"split from {others}", "split"))
+                yield ServerFault(server, "cut", ("split",))
             elif sizes.count(len(group)) > 1:
                 yield ServerFault(server, "cut", (f"split ({' '.join(group)})", "split"))
 

@@ -69,5 +69,5 @@ def test_in_the_lanes_of_the_plot(seed: int):
     tracker = FaultTracker(cluster.server_ids, cluster.view.config)
     for fault in server_faults(tracker, sides(cluster.view)):
         for label in fault.labels:
-            if label.startswith(("cut off", "split from")):
+            if label.startswith("cut off"):
                 check_claim(cluster, {fault.server}, label)

@@ -14,8 +14,8 @@ export const PLAYBACK = {
   maximiseAbout: "Fill the window. Escape returns.",
   realTime: "Live servers run in real time. Go to an earlier moment to choose a speed",
   speedTitle: "How much simulated time passes in one second",
-  undo: (/** @type {string} */ action) =>
-    action ? `Take back: ${action} (z)` : "There is nothing to take back",
+  undo: (/** @type {string} */ action) => `Take back: ${action} (z)`,
+  nothingToUndo: "There is nothing to take back",
   fork: "Start a second run from this moment; this one does not change",
   load: "Clients write and read by themselves: commands per simulated second",
   faults: "Faults come and go by themselves, one at a time, in simulated time",

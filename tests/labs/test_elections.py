@@ -156,8 +156,8 @@ def test_with_half_of_the_votes_the_lab_stops_with_two_leaders(slice_ms: float):
     student = Student(experiment(LAB, 7), slice_ms)
     student.play_to_stop_with(lambda: len(student.leaders) == 2)
     assert student.leaders == {"S1": 1, "S2": 1}
-    assert student.sentence == Mentions("Elected by Majority … S2 … term 1 … not a majority")
-    assert "Election Safety" in student.violated
+    assert student.sentence == Mentions("Election Safety … S1 and S2 … term 1")
+    assert "Elected by Majority" in student.violated
 
 
 def test_the_repaired_rule_elects_one_leader_without_a_stop():

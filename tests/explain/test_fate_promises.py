@@ -34,7 +34,15 @@ BATCH = 50
 FateRule = Callable[[ClusterView, ServerId, Index], Fate | None]
 WinRule = Callable[[ClusterView], tuple[ServerId, ...] | None]
 
-CHANGES_FATES = (ev.Started, ev.EntriesAppended, ev.Synced, ev.Committed, ev.Applied, ev.Restarted)
+CHANGES_FATES = (
+    ev.Started,
+    ev.EntriesAppended,
+    ev.Synced,
+    ev.ProgressChanged,
+    ev.Committed,
+    ev.Applied,
+    ev.Restarted,
+)
 
 
 class BrokenPromise(AssertionError):

@@ -12,7 +12,7 @@ from raftcore import FIGURE_2, RECIPES, Cluster, by_hand
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FollowerState
-from raftcore.vocabulary.commands import Get
+from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.quorum import is_quorum
@@ -67,6 +67,7 @@ def test_the_votes_that_make_a_majority_are_stops(seed: int):
         assert had_majority or vote.at_ms in stop_times(trace)
         if re.match(rf"{vote.server} votes for .* majority", text_at(trace, vote.at_ms)):
             assert is_quorum(candidate.configuration, voters)
+            assert not had_majority
 
 
 @every_run
@@ -77,6 +78,30 @@ def test_each_answer_is_a_stop_and_only_a_read_that_misses_a_write_is_called_sta
         if isinstance(answer.command, Get) and "is stale" in text_at(trace, answer.at_ms):
             start = trace.view_at(answer.at_ms - answer.latency_ms)
             assert any(server.last_applied > answer.index for server in start.servers.values())
+
+
+def test_a_read_beside_a_write_is_stale_only_if_it_began_after_the_write():
+    cluster = Cluster(size=3, seed=2)
+    cluster.run_until_elected()
+    follower = next(name for name in cluster.view.servers if name != cluster.leader)
+    stale_count = 0
+    for value in range(30):
+        cluster.submit(f"SET x {value}")
+        cluster.run_for(2 * value)
+        stores = [server.encoded_store for server in cluster.view.servers.values()]
+        is_written = any(store.get("x") == str(value) for store in stores)
+        reads = [
+            cluster.submit(Get("x", ReadMode.STALE), client=client, through=server)
+            for client, server in (("C2", follower), ("C3", cluster.leader))
+        ]
+        cluster.run_for(200)
+        for read in reads:
+            assert read.returned_at_ms is not None
+            if "is stale" in text_at(cluster.trace, read.returned_at_ms):
+                assert is_written
+                assert read.result() != value
+                stale_count += 1
+    assert stale_count
 
 
 @every_run
@@ -111,6 +136,21 @@ def test_each_retreat_and_each_switch_to_a_snapshot_is_a_stop(seed: int):
                 and event.target == change.follower
                 and isinstance(event.message, AppendEntries)
             }
+
+
+def test_only_the_vote_that_completes_a_majority_is_said_to_make_it():
+    for size in (3, 4, 5, 7):
+        cluster = Cluster(size=size, seed=size, config=FIGURE_2)
+        cluster.time_out("S1")
+        cluster.run_for(100)
+        trace = cluster.trace
+        _own, *votes = (vote for _, vote in steps(trace, ev.VoteGranted))
+        counts = [
+            count
+            for count, vote in enumerate(votes, 2)
+            if "makes a majority" in text_at(trace, vote.at_ms)
+        ]
+        assert counts == [size // 2 + 1]
 
 
 def test_a_contested_election_shows_its_votes_and_each_kind_of_refusal_once():

@@ -50,8 +50,8 @@ def _outcome_text(event: events.Completed, context: EventContext) -> str:
 def _stale_text(event: events.Completed, key: str, context: EventContext) -> str:
     """A sentence on a write that was applied before this read began, and that it misses; or ""."""
     servers = context.after.servers.values()
-    # Another Raft need not report the index of a read.
-    if not event.ok or context.after.has_nodes:
+    # Another Raft, or a custom rule, need not report the index of a read.
+    if not event.ok or not event.index or context.after.has_nodes:
         return ""
     if all(server.last_applied <= event.index for server in servers):  # saves the search below
         return ""

@@ -181,6 +181,8 @@ def _deciding_count(event: events.VoteGranted, context: EventContext) -> str:
         if (server.voted_for, server.current_term) == (event.candidate, event.term)
     }
     earlier_voters.update(candidate.votes)
+    # A voter may have moved on to a later term while its vote is on the way.
+    earlier_voters.update(set(candidate.granted) - {event.server})
     voters = earlier_voters | {event.server}
     configuration = candidate.configuration
     if is_quorum(configuration, earlier_voters) or not is_quorum(configuration, voters):

@@ -67,7 +67,7 @@ def test_the_picture_is_that_of_the_last_state(pictures: Pictures, cell: str):
         ("a live plot of a function", ["| seconds |", "| 2 |", "2,000 ms"]),
         ("a live plot that fails", ["ZeroDivisionError"]),
         ("story", ["A write", "Nobody leads yet.", "The tea is stored.", "green"]),
-        ("challenge", ["Two leaders", "0 of ", "Logs"]),
+        ("challenge", ["Two leaders", "Actions used: 0", "Logs"]),
     ],
 )
 def test_the_picture_has_what_the_widget_showed(pictures: Pictures, cell: str, expected: list[str]):

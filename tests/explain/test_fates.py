@@ -280,7 +280,7 @@ def test_a_crashed_server_is_not_said_to_keep_an_entry_that_it_had_not_synced() 
     cluster.submit("SET x 2")
     run_until_view(cluster, lambda view: view.servers["S1"].log.last_index == index)
     cluster.crash("S1")
-    assert fate_text(cluster.view, "S1", index) == Mentions("not synced … power failure")
+    assert fate_text(cluster.view, "S1", index) == Mentions("not safe … not synced")
 
 
 def test_why_says_who_can_win_while_a_cut_off_leader_is_still_followed() -> None:

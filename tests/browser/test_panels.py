@@ -45,7 +45,7 @@ def test_snapshots_sessions_and_reads_are_shown(notebook: Page):
         "C1", timeout=LIMIT_MS
     )
     expect(notebook.locator(".rl-sessions ol")).to_contain_text(
-        "(read index) was answered by", timeout=LIMIT_MS
+        "was answered in read index mode by", timeout=LIMIT_MS
     )
 
 

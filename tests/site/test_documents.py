@@ -200,7 +200,7 @@ def test_a_visitor_sees_the_figures_of_a_study(visit, width):
 
 def test_a_visitor_uncovers_a_predicted_result_and_watches_a_replay(visit):
     page = visit("labs/01_elections.html")
-    result = page.get_by_text("150 to 150 ms: 0 of 20")
+    result = page.get_by_text("150–150 ms: 0 of 20")
     expect(result).to_be_hidden()
     page.get_by_text("Predict first").click()
     expect(result).to_be_visible()

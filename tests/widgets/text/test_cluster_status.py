@@ -197,7 +197,7 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
     answering = [peer for peer in others if answers(view, name, peer)]
     assert (it.role, it.current_term, it.alive) == (Role.LEADER, term, True)
     if found := re.search(r"but can't commit(?: in time)?: ([^.]*)", text):
-        blamed = re.findall(r"S\d+", found[1])
+        blamed = re.findall(r"S\d+", found[1].replace(f"cut off from {name}", "cut off"))
         if "later term" in found[1]:
             assert all(view.servers[peer].current_term > term for peer in blamed)
         else:

@@ -1,9 +1,11 @@
 """With `no_op=False`, a new leader appends nothing, as in the paper's figures."""
 
+import re
 from pathlib import Path
 
 import pytest
 from helpers.mentions import Mentions
+from helpers.rule_changes import drop_uncommitted
 
 from raftcore import (
     FIGURE_2,
@@ -14,6 +16,7 @@ from raftcore import (
     Config,
     ControlError,
     Recording,
+    Rules,
     by_hand,
     diff,
 )
@@ -185,3 +188,16 @@ def test_a_picture_can_leave_out_the_answers(fate: str, *, fates: bool):
     texts = str([(trace.text, trace.hovertext) for trace in figure.data])
     (borders,) = figure.select_traces({"name": "will be overwritten"})
     assert (bool(borders.x), fate in texts) == (fates, fates)
+
+
+@pytest.mark.parametrize("rules", [Rules(), Rules(start_leading=drop_uncommitted)])
+@pytest.mark.parametrize("has_leader", [True, False])
+@pytest.mark.parametrize("fates", [True, False])
+def test_a_picture_can_leave_out_what_entries_need(rules: Rules, *, has_leader: bool, fates: bool):
+    cluster = by_hand(FIGURE_7, rules=rules)
+    if has_leader:
+        cluster.time_out("S1")
+        cluster.run_until_elected()
+    figure = figures.log_grid(cluster, fates=fates)
+    texts = str([trace.text for trace in figure.data])
+    assert bool(re.search(r"no leader|needs|old term|not committed|pending", texts)) == fates

@@ -85,7 +85,9 @@ class Logs(ShapesPanel):
     def picture(self, view: ClusterView, space: Space) -> Picture:
         if not self._shows_fates:
             view = without_fates(view)
-        layout = LogPictureLayout(view, space, self._requested_indexes)
+        layout = LogPictureLayout(
+            view, space, self._requested_indexes, explains_pending=self._shows_fates
+        )
         self._visible_indexes = layout.indexes
         return layout.picture
 

@@ -113,7 +113,8 @@ TITLES = {
 class LogPictureLayout:
     """Lays out the logs with as many of `chosen_indexes` as fit, starting at the first.
 
-    By default, it shows the indexes around the end of the most up-to-date log.
+    By default, it shows the indexes around the end of the most up-to-date log. Without
+    `explains_pending`, the band says nothing about the entries that are not committed.
 
     Attributes:
         indexes: The indexes that have a column.
@@ -122,7 +123,12 @@ class LogPictureLayout:
     """
 
     def __init__(
-        self, view: ClusterView, space: Space, chosen_indexes: range | None = None
+        self,
+        view: ClusterView,
+        space: Space,
+        chosen_indexes: range | None = None,
+        *,
+        explains_pending: bool = True,
     ) -> None:
         view = with_saved_logs(view)
         self._view = view
@@ -133,6 +139,8 @@ class LogPictureLayout:
         self._is_figure = is_figure(view)
         self._source = log_source(view)
         self._band = commit_band(view)
+        if not explains_pending:
+            self._band["spans"] = [span for span in self._band["spans"] if span["is_committed"]]
         self._bar_name = COMMIT_BAR if self._source is LogSource.REPORTED else APPLIED_BAR
         servers = view.servers.values()
         self._latest_term = max(max(server.current_term, server.log.end[0]) for server in servers)

@@ -44,7 +44,7 @@ class Story:
         title: The heading, in plain text.
         run: A cluster or a recording that has reached the last step.
         steps: One or more steps, in chronological order. By default, the lab tells the run so far
-            by itself, with about one step for each term.
+            by itself, and stops at each election.
 
     Raises:
         ConfigError: An argument is invalid, or a step does not fit the run.

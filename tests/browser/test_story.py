@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, clock_ms, opened, server
@@ -18,6 +19,31 @@ story = Story("An election", cluster, [
     Step(300, "Nothing is stored.", show=["stores"]),
 ])
 """
+
+TOLD_RUN = """
+from raftcore import Cluster
+from widgets import Story
+cluster = Cluster(size={size}, seed=2)
+cluster.crash(cluster.run_until_elected())
+client = cluster.client()
+for value in range(11):
+    client.set("x", value)
+Story("A crash", cluster)
+"""
+
+LONG_CAPTION = """
+from raftcore import Cluster
+from widgets import Step, Story
+cluster = Cluster(seed=2)
+cluster.run_for(300)
+Story("An election", cluster, [
+    Step(10, "There is no leader yet. " * 16, show=["ring", "logs"]),
+    Step(290, "S2 leads."),
+    Step(300, "Nothing is stored.", show=["ring", "logs", "stores"]),
+])
+"""
+
+LAPTOP = {"width": 1366, "height": 657}
 
 
 def expect_step(page: Page, caption: str, *views: str) -> None:
@@ -38,8 +64,7 @@ def test_an_exported_story(browser: Browser, tmp_path: Path):
     path = tmp_path / "story.html"
     names["story"].to_html(path)
     assert path.stat().st_size < 300_000
-    laptop = {"width": 1366, "height": 657}
-    with browser.new_context(viewport=laptop, offline=True, has_touch=True) as context:
+    with browser.new_context(viewport=LAPTOP, offline=True, has_touch=True) as context:
         page, errors = context.new_page(), []
         page.on("pageerror", lambda error: errors.append(str(error)))
         page.goto(path.as_uri())
@@ -94,3 +119,27 @@ def test_a_story_in_a_notebook_leads_into_the_live_lab(notebook: Page):
     button(page, "story-resume").click()
     expect_step(page, "S2 leads.", "ring", "log")
     expect(server(page, "S2")).to_contain_text("term 1")
+
+
+@pytest.mark.parametrize(
+    "code",
+    [TOLD_RUN.format(size=3), TOLD_RUN.format(size=5), LONG_CAPTION],
+    ids=["3 servers", "5 servers", "a long caption"],
+)
+def test_a_story_fits_into_a_laptops_notebook_at_every_step(notebook: Page, code: str):
+    notebook.set_viewport_size(LAPTOP)
+    page = opened(notebook, code)
+    count = page.locator(".rl-caption .rl-count")
+    expect(count).to_contain_text("1 of", timeout=LIMIT_MS)
+    step_count = page.locator(".rl-progress i").count()
+    heights = set()
+    for number in range(step_count, 0, -1):  # Only a step forward takes time to play.
+        page.locator(".rl-caption").press("End" if number == step_count else "ArrowLeft")
+        expect(count).to_have_text(f"{number} of {step_count}", timeout=LIMIT_MS)
+        lab = page.locator(".rl-lab").bounding_box()
+        ring = page.locator(".rl-ring").bounding_box()
+        assert ring["height"] >= 230
+        assert ring["y"] + ring["height"] <= lab["y"] + lab["height"]
+        heights.add(round(lab["height"]))
+    (height,) = heights
+    assert height <= page.locator(".jp-WindowedPanel-outer:visible").bounding_box()["height"]

@@ -1,14 +1,17 @@
 """A story in a lab: its steps, the way out and back, and the errors that its author gets."""
 
+import re
 from collections.abc import Callable, Iterator
 
 import pytest
 from helpers.mentions import Mentions
+from helpers.recorded_runs import every_run, run_of
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.course import can_arise
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.events import Crashed, RoleChanged
 from raftcore.vocabulary.initial_logs import FIGURE_7
 from widgets import Lab, Step, Story
 from widgets.play import player as player_module
@@ -149,22 +152,53 @@ def test_bad_input_is_named(cluster: Cluster, make: Callable[[Cluster], object],
     assert str(raised.value) == Mentions(facts)
 
 
-def test_without_steps_figure_7_takes_about_one_step_for_each_term():
-    steps = Story("Figure 7", can_arise(FIGURE_7, term=8, leader="S1").cluster).steps
-    captions = " ".join(step.caption for step in steps)
-    assert len(steps) <= 10
-    assert max(len(step.caption) for step in steps) <= 300
-    assert captions == Mentions(" … ".join(f"Term {term}" for term in range(1, 9)))
-    assert "crashes" in captions
-    assert "partition" in captions
+def check_stops_at_elections(cluster: Cluster) -> None:
+    steps = Story("A run", cluster).steps
+    trace = cluster.trace
+    wins = [event for event in trace if isinstance(event, RoleChanged) and event.role == "leader"]
+    changes = [event for event in trace if isinstance(event, RoleChanged | Crashed)]
+    last_changes = {(change.server, change.at_ms): change for change in changes}
+    for win in wins:
+        (step,) = [step for step in steps if f"Term {win.term}: {win.server} wins" in step.caption]
+        assert step.at_ms == win.at_ms
+        assert len(re.findall(r"Term \d+: \S+ wins", step.caption)) == 1
+        assert "ring" in step.show
+        winner = trace.view_at(step.at_ms).servers[win.server]
+        # Without delays, a leader can lose its role at the moment at which it wins.
+        if last_changes[win.server, win.at_ms] == win:
+            assert (winner.role, winner.current_term) == ("leader", win.term)
 
 
-def test_without_steps_each_caption_is_shown_after_what_it_tells(cluster: Cluster):
-    first, second = Story("A crash", cluster).steps
-    assert first.caption == Mentions("Term 1: S2 wins")
-    assert cluster.trace.view_at(first.at_ms).leader == "S2"
-    assert second.caption == Mentions(f"S2 crashes … Term 2: {cluster.leader} wins")
-    assert cluster.trace.view_at(second.at_ms).leader == cluster.leader
+@every_run
+def test_without_steps_a_story_stops_at_each_election(seed: int):
+    check_stops_at_elections(run_of(seed))
+
+
+def test_without_steps_figure_7_takes_a_few_steps_for_each_term():
+    cluster = can_arise(FIGURE_7, term=8, leader="S1").cluster
+    check_stops_at_elections(cluster)
+    assert len(Story("Figure 7", cluster).steps) <= 3 * 8
+
+
+def test_without_steps_a_crash_at_the_moment_of_an_election_is_told_with_it(cluster: Cluster):
+    election_ms = Story("A crash", cluster).steps[0].at_ms
+    cluster = cluster.fork(election_ms)
+    cluster.crash("S2")
+    cluster.run_for(500)
+    first_step = Story("A crash", cluster).steps[0]
+    assert not cluster.trace.view_at(first_step.at_ms).servers["S2"].alive
+    assert first_step.caption == Mentions("Term 1: S2 wins … S2 crashes")
+    check_stops_at_elections(cluster)
+
+
+def test_without_steps_the_entries_of_a_new_leader_follow_its_election(cluster: Cluster):
+    client = cluster.client()
+    for value in range(11):
+        client.set("x", value)
+    steps = Story("A crash", cluster).steps
+    (election,) = [step for step in steps if "Term 2:" in step.caption]
+    assert cluster.trace.view_at(election.at_ms).servers[cluster.leader].log.last_index == 2
+    assert cluster.trace.view_at(steps[-1].at_ms).servers[cluster.leader].log.last_index > 11
 
 
 def test_without_steps_a_fault_is_shown_before_its_repair(cluster: Cluster):

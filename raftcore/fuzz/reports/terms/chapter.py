@@ -1,5 +1,6 @@
 """The parts of a run's story. A chapter lasts from one election that is won until the next."""
 
+import re
 import textwrap
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
@@ -58,29 +59,44 @@ def fill(text: str) -> str:
 
 
 def captions(chapters: Iterable[Chapter]) -> list[Passage]:
-    """Join the passages into one caption for each chapter, or several if it is long.
+    """Join the passages into captions, of which one ends at each election that is won.
 
-    A prelude goes with what follows it, so that a caption ends where a log has changed. A repair
-    begins a new caption, so that the one before it shows the fault.
+    A prelude goes with what follows it, so that a caption ends where something has changed. A
+    repair begins a new caption, so that the one before it shows the fault. What happens at the very
+    moment of an election goes with it, since the picture of that moment shows it.
     """
     joined: list[Passage] = []
     preludes: list[Passage] = []
+    election_ms: float | None = None
     for chapter in chapters:
-        is_new_chapter = True
         for passage in chapter.passages:
-            if passage.is_prelude:
+            is_win = _tells_win(passage)
+            if passage.at_ms == election_ms and not is_win:
+                _add_to_captions(joined, [passage], begins_caption=False)
+            elif passage.is_prelude:
                 preludes.append(passage)
-                continue
-            _add_to_captions(joined, [*preludes, passage], is_new_chapter)
-            preludes = []
-            is_new_chapter = False
-    _add_to_captions(joined, preludes, is_new_chapter=False)
+            else:
+                begins_caption = is_win or _ends_at(joined, election_ms)
+                _add_to_captions(joined, [*preludes, passage], begins_caption)
+                preludes = []
+                if is_win:
+                    election_ms = passage.at_ms
+    _add_to_captions(joined, preludes, begins_caption=_ends_at(joined, election_ms))
     return joined
 
 
-def _add_to_captions(joined: list[Passage], passages: list[Passage], is_new_chapter: bool) -> None:
+def _tells_win(passage: Passage) -> bool:
+    return bool(re.match(r"Term \d+: \S+ wins", passage.text))
+
+
+def _ends_at(joined: list[Passage], at_ms: float | None) -> bool:
+    return bool(joined) and joined[-1].at_ms == at_ms
+
+
+def _add_to_captions(joined: list[Passage], passages: list[Passage], begins_caption: bool) -> None:
     """Add the passages to the last caption if they all fit, and otherwise begin a new one."""
-    begins_caption = is_new_chapter or not _fit_in_caption([*joined[-1:], *passages])
+    if not _fit_in_caption([*joined[-1:], *passages]):
+        begins_caption = True
     if passages and passages[0].is_repair:
         begins_caption = True
     for passage in passages:

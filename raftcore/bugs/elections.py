@@ -199,7 +199,6 @@ ELECTIONS = (
             "A candidate that steps down within its term forgets that it has voted for itself."
         ),
         property="Vote Once",
-        violates_first=("One Leader Per Term",),
         seen_in="akka-raft#56, CCF PR#8094",
         rules=Rules(answer_append_entries=clear_vote_on_step_down),
         trigger=delay_request_until_step_down,

@@ -4,6 +4,7 @@ A server state's `notes` are the summary of its variables that these invariants 
 while the server is down. Its `flaw` is an invariant that the state violates by itself.
 """
 
+from raftcore.checks.invariants.elections import VoteOnce
 from raftcore.checks.state_invariants.base import StateInvariant
 from raftcore.checks.state_invariants.cross_server import (
     MatchIndexIsReplicated,
@@ -11,7 +12,7 @@ from raftcore.checks.state_invariants.cross_server import (
     SavedIndexIsDurable,
     TermAndVoteAreDurable,
 )
-from raftcore.checks.state_invariants.two_state import check_step
+from raftcore.checks.state_invariants.two_state import ServerSummary, check_step
 from raftcore.modelcheck.model_invariants import BrokenInvariant, DeliveredRound, GhostState
 from raftcore.modelcheck.state import Packet
 from raftcore.modelcheck.transitions import ModelServerState, Transition
@@ -28,6 +29,8 @@ def check_own_state(transition: Transition) -> BrokenInvariant | None:
     if after.flaw:
         return _broken(*after.flaw)
     if before.notes:
+        if broken := _check_vote(before.notes, after.notes):
+            return broken
         flaws = check_step(before.notes, after.notes)
         if flaws:
             return _broken(*flaws[0])
@@ -42,6 +45,17 @@ def check_own_state(transition: Transition) -> BrokenInvariant | None:
             if sentence:
                 return _broken(TermAndVoteAreDurable, sentence, (after.server,))
     return None
+
+
+def _check_vote(before: ServerSummary, after: ServerSummary) -> BrokenInvariant | None:
+    """Check that a server keeps its vote within a term. In a cluster, events show this."""
+    if before.term != after.term or before.voted_for in (None, after.voted_for):
+        return None
+    sentence = (
+        f"{after.server} changed its vote in term {after.term} from {before.voted_for} to "
+        f"{after.voted_for or 'nobody'}"
+    )
+    return BrokenInvariant(VoteOnce.name, sentence, (after.server,))
 
 
 def check_match_index(

@@ -87,7 +87,7 @@ WRONG = {
     ),
     "stepping down frees the vote": (
         Bounds(rules=PLANTED_BUGS["3"].rules, commands=0),
-        "One Leader Per Term",
+        "Vote Once",
         5,
     ),
     "every append truncates": (

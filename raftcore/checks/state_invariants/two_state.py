@@ -87,9 +87,7 @@ def _matches(me: NodeState) -> dict[ServerId, Match]:
 
 
 class OneLeaderPerTerm(StateInvariant):
-    """Within a term, a server votes for at most one candidate and follows at most one leader, even
-    if it has no leader in between.
-    """
+    """Within a term, a server follows at most one leader, even if it has no leader in between."""
 
     name = "One Leader Per Term"
     section = "§5.2"
@@ -100,11 +98,6 @@ class OneLeaderPerTerm(StateInvariant):
         """What is wrong, as a phrase to follow the server's name; "" if nothing is."""
         if before.term != after.term:
             return ""
-        if before.voted_for and after.voted_for != before.voted_for:
-            return (
-                f"changed its vote in term {after.term} from {before.voted_for} to "
-                f"{after.voted_for or 'nobody'}"
-            )
         if before.leader and after.leader and after.leader != before.leader:
             return f"followed {before.leader} and then {after.leader} in term {after.term}"
         return ""

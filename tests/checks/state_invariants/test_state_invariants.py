@@ -43,18 +43,14 @@ def summary(**changes: object) -> ServerSummary:
     return summarize_server(leader())._replace(**changes)
 
 
-def test_a_server_votes_for_one_candidate_and_follows_one_leader_in_a_term() -> None:
+def test_a_server_follows_one_leader_in_a_term() -> None:
     before = summarize_server(follower())._replace(voted_for="S2", leader="S2")
     assert not OneLeaderPerTerm.find_violation(before, before._replace(leader=None))
     assert not OneLeaderPerTerm.find_violation(
         before, before._replace(term=3, voted_for="S3", leader="S3")
     )
-    assert "from S2 to S3" in OneLeaderPerTerm.find_violation(
-        before, before._replace(voted_for="S3")
-    )
-    assert "from S2 to nobody" in OneLeaderPerTerm.find_violation(
-        before, before._replace(voted_for=None)
-    )
+    for vote in "S3", None:
+        assert not OneLeaderPerTerm.find_violation(before, before._replace(voted_for=vote))
     assert "followed S2 and then S3" in OneLeaderPerTerm.find_violation(
         before, before._replace(leader="S3")
     )
@@ -99,8 +95,7 @@ def test_the_summary_of_a_leader() -> None:
     )
     assert state.matches == {"S2": Match("S2", 3, 2)}
     assert [
-        violation.invariant
-        for violation in check_step(state, state._replace(round=2, voted_for="S3"))
+        violation.invariant for violation in check_step(state, state._replace(round=2, leader="S3"))
     ] == [
         OneLeaderPerTerm,
         MonotonicRounds,
@@ -203,7 +198,6 @@ def test_the_term_and_the_vote_of_a_message_are_on_disk() -> None:
 
 VIOLATED_BY: dict[str, str] = {
     "2": "Term And Vote Are Durable",
-    "3": "One Leader Per Term",
     "4": "Term And Vote Are Durable",
     "5": "Match Index Is Replicated",
     "8": "Match Index Is Replicated",
@@ -230,6 +224,14 @@ def test_planted_bugs_violate_state_invariants_and_raft_does_not(bug: PlantedBug
     assert wanted is None or wanted in found
     fixed = bug.fixed()
     assert not violated(fixed.reproduce(), fixed)
+
+
+def test_a_changed_vote_is_reported_as_vote_once() -> None:
+    bug = PLANTED_BUGS["3"]
+    run = bug.reproduce()
+    cluster = Cluster.from_scenario(run.scenario, bug.rules, checks="full")
+    cluster.run_to(run.now_ms)
+    assert {violation.property for violation in cluster.violations} == {"Vote Once"}
 
 
 def cluster_with(spoil: Callable[[NodeState], object]) -> Cluster:

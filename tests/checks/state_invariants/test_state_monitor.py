@@ -296,15 +296,15 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
             servers.step("S1"),
         ),
     ),
-    "another vote after a restart": (
+    "another leader after a restart": (
         [(ONE_LEADER, ("S2",))],
         acts(
-            set_state("S2", voted_for="S1"),
+            set_state("S2", leader_id="S1"),
             lambda servers: servers.step("S2"),
             check,
             lambda servers: servers.emit(ev.Restarted, "S2", 2, "S1", 3, ()),
             check,
-            set_state("S2", voted_for="S3"),
+            set_state("S2", leader_id="S3"),
             lambda servers: servers.step("S2"),
         ),
     ),

@@ -44,7 +44,9 @@ class Stage(NamedTuple):
 
     runs: int
     size: int
-    kind: Literal["crashes", "links", "short terms", "rival candidates", "late replies"]
+    kind: Literal[
+        "crashes", "links", "short terms", "rival candidates", "late replies", "uneven logs"
+    ]
 
 
 CRASHES = "crashes", "partitions", "timeouts", "leader_faults"
@@ -59,6 +61,7 @@ STAGES = (
     Stage(40, 3, "links"),
     Stage(10, 5, "links"),
     Stage(20, 5, "late replies"),
+    Stage(20, 5, "uneven logs"),
 )
 """The stages that give the simplest stories come first."""
 
@@ -85,6 +88,9 @@ class HarmRun(GuidedRun):
         elif self._kind == "late replies":
             with suppress(ConditionNotReached, ControlError):  # A changed rule may elect nobody.
                 self._deliver_replies_late()
+        elif self._kind == "uneven logs":
+            with suppress(ConditionNotReached):
+                self._crash_servers_in_turn()
         else:
             self.run()
 
@@ -177,6 +183,22 @@ class HarmRun(GuidedRun):
         self._elect(
             self.random.choice([name for name in cluster.server_ids if name not in minority])
         )
+
+    def _crash_servers_in_turn(self) -> None:
+        """Crash each server between writes, and restart the majority with the shortest logs."""
+        cluster = self.cluster
+        leader = cluster.run_until_elected(limit_ms=self.election_wait_ms)
+        followers = self.others(leader)
+        self.random.shuffle(followers)
+        survivors = followers[: majority(len(cluster.server_ids))]
+        for name in *followers, leader:
+            write_counts = [0, 1] if name in survivors else [1, 3]
+            for _ in range(self.random.choice(write_counts)):
+                self.write(leader, self.random.choice(KEYS))
+                cluster.run_for(4 * self.round_ms)
+            cluster.crash(name)
+        cluster.restart(*survivors)
+        cluster.run_until_elected(limit_ms=self.election_wait_ms)
 
     def _write_in_minority(self, leader: ServerId) -> ServerId:
         """Cut off the leader with one follower, and send it writes. Return that follower."""

@@ -16,6 +16,7 @@ from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.exams.harm_runs import HARMS, STAGES, VISIBLE_HARMS, HarmRun
+from raftcore.course.exams.pipelining import depends_on_pipelining
 from raftcore.fuzz.failure import Failure, is_endless
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
@@ -128,7 +129,10 @@ def what_breaks(rules: Rules) -> Consequence:
         if counterexample is None:
             return Consequence("no harm found", "\n".join(_no_harm_lines(search)))
         cluster = counterexample.cluster()
-    text = "\n".join(_harm_lines(counterexample.violation, cluster, search.config))
+        needs_pipelining = depends_on_pipelining(counterexample, rules)
+    text = "\n".join(
+        _harm_lines(counterexample.violation, cluster, search.config, needs_pipelining)
+    )
     is_stuck = counterexample.violation.property == PROGRESS
     return Consequence("stuck" if is_stuck else "unsafe", text, cluster)
 
@@ -237,10 +241,17 @@ def _config_for(rules: Rules) -> Config:
 # ---- the answer in words
 
 
-def _harm_lines(violation: Violation, cluster: Cluster, config: Config) -> Iterator[str]:
+def _harm_lines(
+    violation: Violation, cluster: Cluster, config: Config, needs_pipelining: bool
+) -> Iterator[str]:
     setting = f"This run has {len(cluster.server_ids)} servers, which may time out at any time."
     if cluster.config.max_entries_per_message == 1:
         setting += " A message holds at most one entry."
+    if needs_pipelining:
+        setting += (
+            " The run depends on pipelining: our leader advances nextIndex as soon as it sends "
+            "entries. In Figure 2, it does so only after a reply, and sends lost entries again."
+        )
     is_stuck = violation.property == PROGRESS
     if is_stuck:
         yield fill(f"Stuck: {violation.sentence}.")

@@ -3,14 +3,18 @@
 import re
 from collections import Counter
 from functools import cache
+from itertools import combinations
+from statistics import mean, median_high, median_low, multimode
 
 import pytest
 from helpers.mentions import Mentions
-from helpers.rule_changes import CHANGES, drop_uncommitted
+from helpers.rule_changes import CHANGES, commit_by, drop_uncommitted, ignore_refusals
+from msgspec.structs import asdict
 
 from raftcore import Cluster, ConfigError, RuleError, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.course import Consequence, what_breaks
+from raftcore.course.exams.rule_changes import SETTINGS_BY_RULE, TEXTBOOK, _config_for
 from raftcore.vocabulary.actions import FlipBit, SetDisk, Wipe
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed, Invoked, RoleChanged
@@ -18,6 +22,16 @@ from raftcore.vocabulary.events import Completed, Invoked, RoleChanged
 UNSAFE_BUGS = "1", "5", "6", "7", "9", "10", "11", "25"
 
 QUICK_CHANGE = "Each AppendEntries of the current term clears the vote"
+
+MINORITY_INDEXES = {
+    "the lowest of the most common": lambda indexes: min(multimode(indexes)),  # 3 3 2 1 0
+    "the highest of the most common": lambda indexes: max(multimode(indexes)),  # 4 3 2 1 0
+    "the mean": lambda indexes: int(mean(indexes)),  # 3 3 0 0 0
+    "the second highest": lambda indexes: indexes[1],  # 1 1 0 0 0
+    "the low median of distinct values": lambda indexes: median_low(set(indexes)),  # 2 1 0 0 0
+    "the high median of distinct values": lambda indexes: median_high(set(indexes)),  # 1 1 0 0 0
+}
+"""Ways to pick a matchIndex to commit. With the logs in the comment, only a minority has it."""
 
 
 def changes_with(verdict: str) -> list[str]:
@@ -81,6 +95,42 @@ def test_an_unsafe_change_has_two_leaders_or_loses_an_acknowledged_write(name: s
         key = lost_keys(cluster)[0]
         assert headline == Mentions(f"{key} is absent … SET {key} 1 has succeeded")
     assert "no-op" not in answer.text or name == "25"  # its read makes the leader append one
+    assert "pipelining" not in answer.text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", MINORITY_INDEXES)
+def test_committing_an_index_that_a_minority_may_have_is_unsafe(name: str):
+    answer = what_breaks(commit_by(MINORITY_INDEXES[name]))
+    assert answer.verdict == "unsafe"
+    assert lost_keys(answer.cluster)
+
+
+@pytest.mark.slow
+def test_a_run_that_depends_on_pipelining_says_so():
+    """Figure 2's leader would send a lost entry again, without any need to lower nextIndex."""
+    answer = what_breaks(Rules(handle_append_entries_reply=ignore_refusals))
+    assert answer.verdict == "stuck"
+    assert words_of(answer) == Mentions("pipelining … nextIndex … Figure 2")
+
+
+def test_two_changed_rules_get_the_settings_that_each_needs():
+    def settings_for(*names: str) -> set[tuple[str, object]]:
+        rules = Rules(**{name: lambda *_: None for name in names})
+        config = asdict(_config_for(rules))
+        return {pair for pair in config.items() if pair[1] != getattr(TEXTBOOK, pair[0])}
+
+    for first, second in combinations(SETTINGS_BY_RULE, 2):
+        assert settings_for(first, second) == settings_for(first) | settings_for(second)
+
+
+@pytest.mark.slow
+def test_a_stale_read_is_found_although_another_rule_is_changed_too():
+    def answer_as_usual(session, entry):
+        return Rules().answer_repeated_command(session, entry)
+
+    rules = rules_of("A leader answers a read from its own store at once")
+    assert what_breaks(rules.replace(answer_repeated_command=answer_as_usual)).verdict == "unsafe"
 
 
 @pytest.mark.slow
@@ -89,6 +139,7 @@ def test_a_stuck_change_lets_no_write_succeed_in_a_connected_majority(name: str)
     answer = answer_for(name)
     assert answer.verdict == "stuck"
     assert words_of(answer) == Mentions("no write … 5 s … not a proof … Not searched")
+    assert "pipelining" not in answer.text
     cluster = replay(name)
     running = [server.id for server in cluster.view.servers.values() if server.alive]
     assert 2 * len(running) > len(cluster.server_ids)

@@ -4,7 +4,7 @@ It uses a hunt's runs, checks and shrinker. But a hunt fails at the first depart
 whereas this search counts only harm.
 """
 
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterator
 from math import inf
 from typing import Literal
@@ -15,6 +15,8 @@ from raftcore._support.reprs import short_repr
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
+from raftcore.course.exams.departures import Departures
+from raftcore.course.exams.first_harm import until_first_harm
 from raftcore.course.exams.harm_runs import HARMS, STAGES, VISIBLE_HARMS, HarmRun
 from raftcore.course.exams.pipelining import depends_on_pipelining
 from raftcore.fuzz.failure import Failure, is_endless
@@ -22,9 +24,9 @@ from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
 from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.reports.counterexample import Counterexample
-from raftcore.fuzz.reports.terms.chapter import fill
+from raftcore.fuzz.reports.terms.chapter import Chapter, Passage, fill
 from raftcore.fuzz.reports.terms.teller import describe_answer, tell_terms
-from raftcore.fuzz.runner import LINEARIZABILITY, NEED_SESSIONS, with_long_timeout
+from raftcore.fuzz.runner import LINEARIZABILITY, NEED_SESSIONS, replay, with_long_timeout
 from raftcore.user_code.errors import hide_wrapper_frames
 from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
 from raftcore.vocabulary.config import FIGURE_2, Config
@@ -66,6 +68,9 @@ MAX_STUCK_RUNS = 3
 STUCK_STORY_MS = 750
 """How much of the time without a write the story tells."""
 
+NOTE_MARK = "  > "
+"""Sets a departure apart from the story."""
+
 
 @public_class
 class Consequence:
@@ -73,7 +78,8 @@ class Consequence:
 
     Attributes:
         verdict: "unsafe", "stuck" or "no harm found".
-        text: The answer in words: a counterexample told term by term, or what was searched.
+        text: The answer in words: a counterexample up to its first harm, with the step in which
+            the rules depart from Raft; or what was searched.
         cluster: The run of the counterexample, or None if no harm was found.
     """
 
@@ -121,6 +127,8 @@ def what_breaks(rules: Rules) -> Consequence:
         try:
             search.run(show)
             counterexample = search.shrink(show, (*HARMS, PROGRESS))
+            if counterexample and counterexample.violation.property != PROGRESS:
+                counterexample = search.shrink_to_first_harm(show, counterexample)
         except RuleError as error:
             hide_wrapper_frames(error)
             raise
@@ -129,10 +137,7 @@ def what_breaks(rules: Rules) -> Consequence:
         if counterexample is None:
             return Consequence("no harm found", "\n".join(_no_harm_lines(search)))
         cluster = counterexample.cluster()
-        needs_pipelining = depends_on_pipelining(counterexample, rules)
-    text = "\n".join(
-        _harm_lines(counterexample.violation, cluster, search.config, needs_pipelining)
-    )
+        text = "\n".join(_harm_lines(counterexample, cluster, rules, search.config))
     is_stuck = counterexample.violation.property == PROGRESS
     return Consequence("stuck" if is_stuck else "unsafe", text, cluster)
 
@@ -220,6 +225,22 @@ class _Search:
             raise RuleError(counterexample.violation.sentence)
         return counterexample
 
+    def shrink_to_first_harm(
+        self, show: Callable[[str], object], counterexample: Counterexample
+    ) -> Counterexample:
+        """End the run at its first harm, and drop the steps that only the later harm needs."""
+        short_run = until_first_harm(counterexample) or counterexample
+        harm = short_run.violation
+        if harm == counterexample.violation:
+            return counterexample
+        failure = replay(short_run.scenario, self._rules, harm.property, harm.at_ms)
+        if failure is None:  # No check reports it, so the shrinker can't look for it.
+            return short_run
+        shorter_run = minimize(
+            short_run.seed, failure, self._rules, show, usual=self.config, min_size=3
+        )
+        return until_first_harm(shorter_run) or short_run
+
 
 def _config_for(rules: Rules) -> Config:
     if not isinstance(rules, Rules):
@@ -242,12 +263,13 @@ def _config_for(rules: Rules) -> Config:
 
 
 def _harm_lines(
-    violation: Violation, cluster: Cluster, config: Config, needs_pipelining: bool
+    counterexample: Counterexample, cluster: Cluster, rules: Rules, config: Config
 ) -> Iterator[str]:
+    violation = counterexample.violation
     setting = f"This run has {len(cluster.server_ids)} servers, which may time out at any time."
     if cluster.config.max_entries_per_message == 1:
         setting += " A message holds at most one entry."
-    if needs_pipelining:
+    if depends_on_pipelining(counterexample, rules):
         setting += (
             " The run depends on pipelining: our leader advances nextIndex as soon as it sends "
             "entries. In Figure 2, it does so only after a reply, and sends lost entries again."
@@ -256,16 +278,54 @@ def _harm_lines(
     if is_stuck:
         yield fill(f"Stuck: {violation.sentence}.")
         end_ms = violation.at_ms - WAIT_MS + STUCK_STORY_MS
+        end = cluster.trace.position_at(end_ms)
     else:
         yield fill(f"Unsafe: {_describe_harm(violation, cluster)}.")
         end_ms = violation.at_ms
+        end = violation.evidence[-1] + 1
     yield f"\n{fill(setting)}"
-    yield from map(str, tell_terms(cluster.trace, cluster.trace.position_at(end_ms), inf))
+    notes = _departure_notes(Departures(cluster.scenario, rules, end_ms), violation)
+    yield from _story_lines(tell_terms(cluster.trace, end, inf), notes)
     if is_stuck:
         yield "The run goes on without another fault, and no write succeeds."
         yield ""
         yield fill(f"Nothing unsafe was found in {len(RUNS)} random runs, but that is not a proof.")
-        yield from _scope_lines(config)
+        yield _describe_scope(config)
+
+
+def _departure_notes(departures: Departures, harm: Violation) -> list[Passage]:
+    """Each rule's first departure. That may be harmless, so the one behind the harm is added."""
+    if not departures.all:
+        return []
+    first = departures.all[0]
+    labels = dict.fromkeys(departures.first_of_each_rule(), "A later departure")
+    if harm.property != PROGRESS:
+        if decisive_departure := departures.decisive(harm):
+            labels[decisive_departure] = "The departure that leads to the harm"
+    elif first.at_ms < harm.at_ms - WAIT_MS:
+        labels[departures.all[-1]] = "A later departure"
+    labels[first] = "First departure from Raft"
+    return [
+        Passage(departure.at_ms, f"{labels[departure]}: {departure.text}")
+        for departure in sorted(labels, key=departures.all.index)
+    ]
+
+
+def _story_lines(chapters: list[Chapter], notes: list[Passage]) -> Iterator[str]:
+    """The chapters, with each note as a paragraph after all that has happened up to its time."""
+    waiting_notes = deque(notes)
+    for chapter in chapters:
+        passages: list[Passage] = []
+        for passage in chapter.passages:
+            while waiting_notes and waiting_notes[0].at_ms < passage.at_ms:
+                if passages:
+                    yield str(Chapter(passages, ""))
+                    passages = []
+                yield fill(f"{NOTE_MARK}{waiting_notes.popleft().text}")
+            passages.append(passage)
+        yield str(Chapter(passages, chapter.logs))
+    for note in waiting_notes:
+        yield fill(f"{NOTE_MARK}{note.text}")
 
 
 def _describe_harm(violation: Violation, cluster: Cluster) -> str:
@@ -281,11 +341,7 @@ def _describe_harm(violation: Violation, cluster: Cluster) -> str:
         if _key_of(earlier) == _key_of(answer):
             harm += f", although {earlier.client} was told before that {describe_answer(earlier)}"
             break
-    violated_names = {other.property for other in cluster.violations}
-    names = [LINEARIZABILITY, *(name for name in HARMS if name in violated_names)]
-    return (
-        f"{harm}. No order of the commands explains that. The run violates {join_with_and(names)}"
-    )
+    return f"{harm}. No order of the commands explains that, which violates {LINEARIZABILITY}"
 
 
 def _key_of(answer: Completed) -> str:
@@ -300,22 +356,21 @@ def _no_harm_lines(search: _Search) -> Iterator[str]:
             yield fill(f'- {violation.sentence}, which fails the check "{name}".')
         yield ""
     yield f"No harm found in {len(RUNS)} random runs, but that is not a proof."
-    yield from _scope_lines(search.config)
+    yield _describe_scope(search.config)
     yield fill(
         '"Stuck" only means that no write succeeds. It does not cover a follower that stays '
         "behind, a read or a retry without an answer, or a cluster that is merely slower."
     )
 
 
-def _scope_lines(config: Config) -> Iterator[str]:
-    yield fill(
-        "Searched: 3 to 5 servers, with crashes, partitions, early timeouts, and late, lost or "
-        "repeated messages. A server sends its messages only after it has synced its disk."
-    )
-    omissions = ["snapshots", "membership changes", "leadership transfers", "slow or faulty disks"]
-    omissions += ["other settings of the timers", "no-ops", "leases"]
+def _describe_scope(config: Config) -> str:
+    omissions = ["snapshots", "membership changes", "transfers", "slow or faulty disks"]
+    omissions += ["other timeouts", "no-ops", "leases"]
     if config.reads is ReadMode.LOG:
-        omissions.append("other reads that bypass the log")
+        omissions.append("reads outside the log")
     if not config.client_sessions:
         omissions.append("clients that retry")
-    yield fill(f"Not searched: {join_with_and(omissions)}.")
+    return fill(
+        "Searched: 3 to 5 servers, crashes, network faults and early timeouts. Servers sync "
+        f"before they send. Not searched: {join_with_and(omissions)}."
+    )

@@ -5,10 +5,18 @@ from collections import Counter
 from functools import cache
 from itertools import combinations
 from statistics import mean, median_high, median_low, multimode
+from typing import NamedTuple
 
 import pytest
 from helpers.mentions import Mentions
-from helpers.rule_changes import CHANGES, commit_by, drop_uncommitted, ignore_refusals
+from helpers.rule_changes import (
+    CHANGES,
+    commit_by,
+    compare_terms_only,
+    drop_uncommitted,
+    ignore_refusals,
+    skip_a_term,
+)
 from msgspec.structs import asdict
 
 from raftcore import Cluster, ConfigError, RuleError, Rules
@@ -82,18 +90,50 @@ def lost_keys(cluster: Cluster) -> list[str]:
     return keys
 
 
+class Loss(NamedTuple):
+    at_ms: float
+    index: int
+
+
+def lost_commands(cluster: Cluster) -> list[Loss]:
+    """When the latest leader lacks a committed command, or a server commits another one there."""
+    committed_commands = {}
+    losses = []
+    for at_ms in sorted({event.at_ms for event in cluster.trace}):
+        servers = cluster.trace.view_at(at_ms).servers.values()
+        latest_term = max(server.current_term for server in servers)
+        for server in servers:
+            commands = dict(enumerate((entry.command for entry in server.log), 1))
+            indexes = range(1, min(server.commit_index, len(commands)) + 1)
+            for index in indexes:
+                committed_commands.setdefault(index, commands[index])
+            if server.role == "leader" and server.current_term == latest_term:
+                indexes = sorted(committed_commands)
+            losses += [
+                Loss(at_ms, index)
+                for index in indexes
+                if commands.get(index) != committed_commands[index]
+            ]
+    return losses
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [*changes_with("unsafe"), *UNSAFE_BUGS])
-def test_an_unsafe_change_has_two_leaders_or_loses_an_acknowledged_write(name: str):
+def test_an_unsafe_change_ends_at_two_leaders_a_lost_command_or_a_wrong_answer(name: str):
     answer = answer_for(name)
     assert answer.verdict == "unsafe"
     cluster = replay(name)
     headline = " ".join(answer.text.split("\n\n")[0].split())
+    losses = lost_commands(cluster)
     if "Election Safety" in headline:
         assert headline == Mentions(f"leader in term {terms_with_two_leaders(cluster)[0]}")
-    else:
+    elif "Linearizability" in headline:
         key = lost_keys(cluster)[0]
         assert headline == Mentions(f"{key} is absent … SET {key} 1 has succeeded")
+    else:
+        assert headline == Mentions(f"index {losses[0].index}")
+    assert all(loss.at_ms == cluster.now_ms for loss in losses), "it runs on after a harm"
+    assert words_of(answer) == Mentions("First departure from Raft … In Raft, it would")
     assert "no-op" not in answer.text or name == "25"  # its read makes the leader append one
     assert "pipelining" not in answer.text
 
@@ -138,7 +178,9 @@ def test_a_stale_read_is_found_although_another_rule_is_changed_too():
 def test_a_stuck_change_lets_no_write_succeed_in_a_connected_majority(name: str):
     answer = answer_for(name)
     assert answer.verdict == "stuck"
-    assert words_of(answer) == Mentions("no write … 5 s … not a proof … Not searched")
+    assert words_of(answer) == Mentions(
+        "no write … 5 s … First departure from Raft … not a proof … Not searched"
+    )
     assert "pipelining" not in answer.text
     cluster = replay(name)
     running = [server.id for server in cluster.view.servers.values() if server.alive]
@@ -190,6 +232,15 @@ def test_a_repeated_command_that_is_applied_again_is_unsafe():
         return None
 
     assert what_breaks(Rules(answer_repeated_command=apply_again)).verdict == "unsafe"
+
+
+@pytest.mark.slow
+def test_a_harmless_first_departure_is_followed_by_the_one_that_does_the_harm():
+    rules = Rules(start_election=skip_a_term, answer_request_vote=compare_terms_only)
+    assert words_of(what_breaks(rules)) == Mentions(
+        "Unsafe … First departure … set currentTerm to 2 … would set currentTerm to 1 … "
+        "leads to the harm … lastLogIndex … grant the vote … would refuse the vote"
+    )
 
 
 def test_the_answer_is_the_same_each_time_and_shows_the_votes():

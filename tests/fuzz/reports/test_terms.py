@@ -18,7 +18,7 @@ from helpers.rule_changes import (
 from helpers.seeds import seeds
 from solutions.plain_raft import PlainRaft
 
-from raftcore import RECIPES, Cluster, Rules, by_hand
+from raftcore import FIGURE_2, RECIPES, Cluster, Rules, by_hand
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.fuzz.reports.terms.chapter import CAPTION_CHARACTERS, captions
 from raftcore.fuzz.reports.terms.teller import tell_terms
@@ -64,11 +64,12 @@ def check_story(cluster: Cluster) -> None:
     crashed_names = [action.server for action in actions if isinstance(action, Crash)]
     assert re.findall(r"(S\d+) crashes", text) == crashed_names
 
-    if cluster.violations:
+    if cluster.violations or cluster.view.replaced_rules:
         return
     assert not re.search("although|also appends|in place of", text)
     commits = {(it.server, it.index) for it in trace if isinstance(it, ev.Committed)}
     told_commits = re.findall(r"(S\d+) commits? entr(?:y|ies \d+–) ?(\d+)", text)
+    told_commits += [pair[::-1] for pair in re.findall(r"(\d+), so (S\d+) commits", text)]
     assert {(name, int(index)) for name, index in told_commits} <= commits
 
 
@@ -134,7 +135,7 @@ def test_a_write_is_told_from_the_election_to_the_logs():
     write(cluster, "x")
     assert text_of(cluster) == Mentions(
         "Term 1: S1 wins with the vote of S2 … S1 appends entry 1 (SET x 1) … to S2 and S3"
-        ' … reply from S2 … commit entry 1 … S1 tells C1 … succeeded … all have "1"'
+        ' … S2 has confirmed entry 1 … S1 commits … 2 of 3 … S1 tells C1 … succeeded … all have "1"'
     )
 
 
@@ -158,8 +159,8 @@ def test_a_deletion_names_its_message_and_is_not_called_a_loss():
     cluster = led_by("S1", {"S1": "1 3", "S2": "1 3", "S3": "1 2 2"})
     text = text_of(cluster)
     assert text == Mentions(
-        'At first, S1 and S2 have "1 3"; S3 has "1 2 2" … AppendEntries from S1 makes S3 delete'
-        ' … 2–3 … all have "1 3"'
+        'At first, S1 and S2 have "1 3"; S3 has "1 2 2" … S1 makes S3 delete … 2–3'
+        ' … copies entry 2 to S3 … all have "1 3"'
     )
     assert "although" not in text
 
@@ -208,11 +209,102 @@ def test_a_command_that_fails_is_not_told_as_a_success():
     assert text_of(cluster) == Mentions("tells C1 that CAS … has failed")
 
 
-def test_a_partition_without_effect_is_left_out():
+def test_a_new_partition_reconnects_a_server_and_a_heal_ends_it():
     cluster = led_by("S1", EMPTY)
-    cluster.partition(["S2"])
     cluster.partition(["S3"])
-    assert re.findall(r"cuts off (S\d)", text_of(cluster)) == ["S3"]
+    write(cluster, "x")
+    cluster.partition(["S2"])
+    write(cluster, "y")
+    cluster.heal()
+    assert text_of(cluster) == Mentions(
+        "cuts off S3 … reconnects S3 … cuts off S2 … to S3 … links work again"
+    )
+
+
+@pytest.mark.parametrize("cut_off", [Cluster.isolate, lambda run, name: run.partition([name])])
+def test_a_crashed_server_that_is_cut_off_is_said_to_be_down(cut_off):
+    cluster = led_by("S1", EMPTY)
+    cluster.crash("S3")
+    cut_off(cluster, "S3")
+    assert text_of(cluster) == Mentions("S3 crashes … S3 … down")
+
+
+def test_a_vote_is_judged_by_the_log_that_the_voter_had_then():
+    cluster = by_hand({"S1": "1", "S2": "1", "S3": "1"}, delay_ms=10)
+    cluster.cut("S1", "S3")
+    cluster.time_out("S1")
+    cluster.run_for(15)
+    (vote,) = [flight for flight in cluster.view.messages.values() if flight.target == "S1"]
+    cluster.hold_message(vote.id)
+    elect(cluster, "S3")  # S2 has already voted in this term.
+    elect(cluster, "S3")
+    cluster.release_message(vote.id)
+    cluster.run_for(15)
+    assert text_of(cluster) == Mentions("S3 wins … S1 wins")
+    assert "although" not in text_of(cluster)
+
+
+def test_an_open_election_is_not_called_lost():
+    cluster = by_hand(EMPTY, delay_ms=10)
+    cluster.time_out("S1")
+    cluster.run_for(15)
+    assert text_of(cluster) == Mentions("S1 starts an election … not decided")
+
+
+def test_a_story_does_not_open_with_a_failed_election_that_explains_nothing():
+    cluster = by_hand(EMPTY)
+    cluster.isolate("S3")
+    elect(cluster, "S3")
+    cluster.crash("S3")
+    elect(cluster, "S1")
+    assert "election" not in text_of(cluster)
+
+
+def test_a_commit_among_five_servers_names_two_followers():
+    cluster = led_by("S1", {**EMPTY, "S4": "", "S5": ""})
+    write(cluster, "x")
+    assert re.search(r"S[2-5] and S[2-5] have confirmed entry 1.*3 of 5", text_of(cluster))
+
+
+def test_a_reply_of_a_crashed_server_is_said_to_be_older_than_the_crash():
+    cluster = by_hand(EMPTY, delay_ms=10)
+    cluster.crash("S3")
+    cluster.time_out("S1")
+    cluster.run_for(35)
+    cluster.crash("S2")
+    cluster.run_for(10)
+    assert text_of(cluster) == Mentions("S2 crashes … S1 commits … S2 … before crashing")
+
+
+def test_a_removed_leader_steps_down():
+    cluster = Cluster(size=3, seed=5)
+    leader = cluster.run_until_elected()
+    cluster.run_for(100)
+    cluster.remove_server(leader)
+    cluster.run_for(1_500)
+    assert text_of(cluster) == Mentions(f"{leader} is no longer a voter … steps down … Term 2")
+
+
+def test_a_retry_names_the_entry_that_it_repeats():
+    cluster = Cluster(size=3, seed=1, config=FIGURE_2)
+    leader = cluster.run_until_elected()
+    cluster.set_link(leader, "C1", up=False)
+    command = cluster.submit("APPEND x a", through=leader)
+    cluster.run_for(150)
+    cluster.set_link(leader, "C1", up=True)
+    assert command.result() == "aa"
+    assert text_of(cluster) == Mentions("APPEND x a … APPEND x a … retry of entry 2")
+
+
+def test_a_snapshot_is_explained_by_the_compaction():
+    cluster = Cluster(size=3, seed=1, snapshot_every=2)
+    elect(cluster, "S1")
+    cluster.crash("S3")
+    for key in "wxyz":
+        write(cluster, key)
+    cluster.restart("S3")
+    cluster.run_for(500)
+    assert text_of(cluster) == Mentions("S3 installs a snapshot … S1 has compacted")
 
 
 def test_a_vote_for_an_outdated_log_and_the_loss_that_follows_are_pointed_out():
@@ -228,20 +320,20 @@ def test_a_vote_for_an_outdated_log_and_the_loss_that_follows_are_pointed_out():
     assert text_of(cluster) == Mentions(
         "Term 2: S3 wins … log of S2 is more up to date … S2 delete … entries 2–3 … were committed"
         " … S2 had already applied"
-        " … commit entry 2 … SET z 1 of term 2 in place of the committed SET y 1 of term 1"
+        " … entry 2 … S3 commits … SET z 1 of term 2 in place of the committed SET y 1 of term 1"
     )
 
 
 def test_a_commit_of_an_earlier_term_is_pointed_out():
     cluster = led_by("S1", {"S1": "1", "S2": "", "S3": ""}, advance_commit_index=commit_any_term)
-    assert text_of(cluster) == Mentions("S1 commit entry 1, although … earlier term 1")
+    assert text_of(cluster) == Mentions("entry 1 … S1 commits … although … earlier term 1")
 
 
 def test_a_commit_without_a_majority_is_pointed_out():
     cluster = led_by("S1", {**EMPTY, "S4": "", "S5": ""}, advance_commit_index=commit_on_two)
     cluster.partition(["S1", "S2"])
     write(cluster, "x")
-    assert text_of(cluster) == Mentions("S1 commit entry 1, although only S1 and S2 have it")
+    assert text_of(cluster) == Mentions("S1 commits … 2 of 5 … although only S1 and S2 have it")
 
 
 def test_entries_that_raft_would_refuse_are_pointed_out():
@@ -297,5 +389,5 @@ def test_a_long_run_names_neither_commands_nor_each_entry():
     for number in range(200):
         cluster.client().set(f"key{number}", number)
     text = text_of(cluster)
-    assert text == Mentions("commit entries 1–202 … log that ends with entry 202 of term 1")
+    assert text == Mentions("entries 1–202 … commits … log that ends with entry 202 of term 1")
     assert len(text) < CAPTION_CHARACTERS

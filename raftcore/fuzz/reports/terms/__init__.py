@@ -1,1 +1,1 @@
-"""Tells any run term by term. Start with `tell_terms` in `teller.py`."""
+"""Tells any run term by term: `reducer.py` finds the facts, and `wording.py` words them."""

@@ -1,0 +1,238 @@
+"""In random runs, each fact of a story agrees with the recording's tables and messages."""
+
+import re
+from bisect import bisect_right
+from itertools import permutations
+from math import inf
+
+import pytest
+from helpers.recorded_runs import run_of
+from helpers.rule_changes import CHANGES
+from helpers.seeds import seeds
+
+from raftcore import Cluster
+from raftcore.course.exams.harm_runs import STAGES, HarmRun
+from raftcore.course.exams.rule_changes import TEXTBOOK
+from raftcore.fuzz.reports.terms import facts
+from raftcore.fuzz.reports.terms.reducer import reduce_trace
+from raftcore.fuzz.reports.terms.teller import tell_terms
+from raftcore.fuzz.reports.terms.wording import word
+from raftcore.user_code.rulebook import Rulebook
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.messages import AppendEntriesReply
+from raftcore.vocabulary.reasons import Reason
+
+ENDINGS = {"election": "later term", "later term": "later term"}
+
+
+class Told:
+    """A run with its facts. Even seeds run correct Raft, and odd ones a changed rule."""
+
+    def __init__(self, seed: int) -> None:
+        self.is_correct = seed % 2 == 0
+        self.cluster = run_of(seed // 2) if self.is_correct else changed_run(seed // 2)
+        self.trace = self.cluster.trace
+        self.tables = self.cluster.recording
+        self.stretches = reduce_trace(self.trace, len(self.trace), has_details=True)
+
+    def facts(self, kind):
+        """Each fact of this kind, with the first and the last moment of its stretch."""
+        return [
+            (fact, self.trace[stretch.start].at_ms, self.trace[stretch.end].at_ms)
+            for stretch in self.stretches
+            for fact in stretch.facts
+            if isinstance(fact, kind)
+        ]
+
+
+def changed_run(seed: int) -> Cluster:
+    rules = list(CHANGES.values())[seed % len(CHANGES)].rules
+    run = HarmRun(seed, Rulebook.of(rules), STAGES[seed % len(STAGES)], TEXTBOOK)
+    run.apply_faults()
+    run.cluster.run_for(0)
+    return run.cluster
+
+
+UNDONE_CANDIDACIES = [12_002, 12_190]
+"""In these runs, a candidate crashes before its new term is on its disk."""
+
+
+@pytest.fixture(scope="module", params=[*seeds(16, weekly=300), *UNDONE_CANDIDACIES])
+def told(request) -> Told:
+    return Told(request.param)
+
+
+def names_in(text: str) -> set[str]:
+    return set(re.findall(r"S\d+", text))
+
+
+class Reader:
+    """Knows only the sentences that it has read."""
+
+    def __init__(self) -> None:
+        self.cuts: set[tuple[str, str]] = set()
+        self.down: set[str] = set()
+        self.leaders: set[str] = set()
+
+    def read(self, text: str, servers: set[str]) -> None:
+        if re.search("earlier cuts end|all links work|are restored", text):
+            self.cuts.clear()
+        if match := re.search("reconnects (.*), and cuts", text):
+            assert names_in(match[1]) <= {source for source, _ in self.cuts}
+            self.cuts.clear()
+        groups = []
+        if match := re.search("cuts off (.*)", text) or re.match(
+            r"(S\d+).* is cut off from all", text
+        ):
+            groups = [names_in(match[1]), servers - names_in(match[1])]
+        elif match := re.search("split into . groups: ([^;]*)", text):
+            groups = [names_in(group) for group in match[1].split("|")]
+        for group, other_group in permutations(groups, 2):
+            self.cuts |= {(source, target) for source in group for target in other_group}
+        if match := re.match(r"the link from (S\d+) to (S\d+) is (cut|restored)", text):
+            change = self.cuts.add if match[3] == "cut" else self.cuts.discard
+            change((match[1], match[2]))
+        if match := re.match(r"(S\d+) is created.*can't reach (.*)", text):
+            for name in names_in(match[2]):
+                self.cuts |= {(match[1], name), (name, match[1])}
+        self._read_roles(text)
+
+    def _read_roles(self, text: str) -> None:
+        if match := re.match(r"Term \d+: (S\d+) wins", text):
+            self.leaders.add(match[1])
+        if match := re.search(
+            r"(S\d+) (crashes|halts|steps down|(hears|is no|has not).* down)", text
+        ):
+            self.leaders.discard(match[1])
+        if match := re.match(r"(S\d+) (crashes|halts)", text):
+            self.down.add(match[1])
+        if match := re.match(r"(S\d+) is (restarted|created)", text):
+            self.down.discard(match[1])
+
+
+def test_a_reader_knows_at_each_message_whether_it_can_arrive_and_who_leads(told: Told):
+    sentences = []
+    for stretch in told.stretches:
+        for fact in stretch.facts:
+            text = word(fact, size=0, has_details=True)
+            sentences.append((stretch.start, text))
+            if text.endswith("crashes and restarts"):
+                sentences.append((stretch.end, f"{fact.server} is restarted"))
+    reader = Reader()
+    read_count = 0
+    for position, event in enumerate(told.trace):
+        if not isinstance(event, ev.MessageDelivered | ev.MessageDropped):
+            continue
+        view = told.trace.view_after(position)
+        while read_count < len(sentences) and sentences[read_count][0] < position:
+            start, text = sentences[read_count]
+            reader.read(text, set(told.trace.view_after(start).servers))
+            read_count += 1
+        link = event.source, event.target
+        if isinstance(event, ev.MessageDelivered) and set(link) <= view.servers.keys():
+            assert link not in reader.cuts, event
+            assert event.target not in reader.down, event
+            cuts = {ends for ends, state in view.links.items() if not state.up}
+            assert reader.cuts == {ends for ends in cuts if set(ends) <= view.servers.keys()}, event
+            assert reader.leaders == {leader.id for leader in view.leaders}, event
+        elif isinstance(event, ev.MessageDropped) and event.reason is Reason.SERVER_DOWN:
+            assert event.target in reader.down or event.target not in view.servers, event
+
+
+def test_wins_and_step_downs_are_those_of_the_leaderships(told: Told):
+    rows = list(told.tables.leaderships.itertuples())
+    wins = [(win.server, win.term, at_ms) for win, _, at_ms in told.facts(facts.Won)]
+    assert sorted(wins) == sorted((row.leader, row.term, row.from_ms) for row in rows)
+    endings = [
+        (fact.server, at_ms, ENDINGS.get(fact.reason, "stepped down"))
+        for fact, _, at_ms in told.facts(facts.SteppedDown)
+    ]
+    ended_rows = [row for row in rows if row.ended_by in ("later term", "stepped down")]
+    assert sorted(endings) == sorted((row.leader, row.to_ms, row.ended_by) for row in ended_rows)
+
+
+def test_an_election_that_is_called_lost_is_never_won_later(told: Told):
+    wins = {(row.leader, row.term) for row in told.tables.leaderships.itertuples()}
+    counts = [count for count, event in enumerate(told.trace) if type(event) is ev.VoteCounted]
+    for end in [*counts[:3], len(told.trace)]:
+        for stretch in reduce_trace(told.trace, end, has_details=False):
+            if isinstance(fact := stretch.facts[0], facts.Lost):
+                assert not wins & {(loss.server, loss.term) for loss in fact.candidacies}
+
+
+def test_a_commit_names_a_majority_whose_replies_have_arrived(told: Told):
+    replies = [
+        event
+        for event in told.trace
+        if isinstance(event, ev.MessageDelivered) and "Reply" in type(event.message).__name__
+    ]
+    log = told.tables.log
+    for commit, _, to_ms in told.facts(facts.Committed):
+        index = commit.indexes[-1]
+        rows = log[log["index"] == index]
+        assert (rows[rows.server == commit.server].committed_at_ms <= to_ms).any()
+        senders = {
+            reply.source
+            for reply in replies[: bisect_right(replies, to_ms, key=lambda reply: reply.at_ms)]
+            if reply.target == commit.server and confirmed_index(reply.message) >= index
+        }
+        assert set(commit.confirmers) <= senders
+        if told.is_correct:
+            for voters in commit.configuration.voter_groups:
+                assert len({commit.server, *commit.confirmers} & set(voters)) > len(voters) / 2
+        for name in commit.confirmers:
+            views = [view for view in views_at(told, to_ms) if name in view.servers]
+            states = [view.servers[name].alive for view in views]
+            assert (name not in commit.down) in states
+
+
+def confirmed_index(reply) -> int:
+    if isinstance(reply, AppendEntriesReply):
+        return reply.match_index if reply.success else 0
+    return reply.last_included_index if getattr(reply, "installed", False) else 0
+
+
+def views_at(told: Told, at_ms: float):
+    positions = range(told.trace.position_before(at_ms), told.trace.position_at(at_ms))
+    return map(told.trace.view_after, positions)
+
+
+def test_copies_and_retries_are_in_the_log_table(told: Told):
+    rows = list(told.tables.log.itertuples(index=False))
+    first_entries = {}
+    for row in sorted(rows, key=lambda row: row.appended_at_ms):
+        first_entries.setdefault((row.client, row.sequence_num), (row.index, row.term))
+    for fact, from_ms, to_ms in told.facts(facts.Replicated):
+        new_rows = {(r.server, r.index): r for r in rows if from_ms <= r.appended_at_ms <= to_ms}
+        for name, indexes in fact.copied.items():
+            assert all((name, index) in new_rows for index in range(min(indexes), max(indexes) + 1))
+        for index, entry in fact.appended.items():
+            assert (fact.leader, index) in new_rows
+            if entry.client_id:
+                repeat = fact.repeats.get(index)
+                origin = (repeat.index, repeat.term) if repeat else (index, entry.term)
+                assert origin == first_entries[entry.client_id, entry.sequence_num]
+
+
+def test_each_deletion_is_told_and_comes_before_the_copy(told: Told):
+    deletions = [(fact.server, max(fact.indexes)) for fact, _, _ in told.facts(facts.Deleted)]
+    for fact, _, _ in told.facts(facts.Overwritten):
+        deletions += [(name, max(indexes)) for name, indexes in fact.deleted.items()]
+    removals = told.tables.removals.query("removed_by == 'conflict'")
+    assert set(deletions) == set(zip(removals.server, removals.last_index, strict=True))
+    for stretch in told.stretches:
+        text = " ".join(word(fact, size=0, has_details=False) for fact in stretch.facts)
+        assert not re.search("copies .* delete", text)
+
+
+def test_an_installed_snapshot_is_one_that_the_leader_has_made(told: Told):
+    servers = told.tables.servers
+    for fact, _, at_ms in told.facts(facts.Installed):
+        rows = servers[(servers.server == fact.leader) & (servers.from_ms <= at_ms)]
+        assert fact.index in set(rows.snapshot_index)
+
+
+def test_correct_raft_is_never_told_as_a_departure(told: Told):
+    text = " ".join(map(str, tell_terms(told.trace, max_commands=inf)))
+    departures = re.findall(r"although|also\s+appends|in\s+place\s+of|already\s+applied", text)
+    assert not (told.is_correct and departures)

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.basic_types import Index, Term
 from raftcore.vocabulary.membership import Configuration
 
 
@@ -33,6 +33,16 @@ def entries_text(first: Index, last: Index) -> str:
     ('entry 4', 'entries 4–6')
     """
     return f"entry {last}" if first == last else f"entries {first}–{last}"
+
+
+def log_text(terms: Iterable[Term]) -> str:
+    """A log as the terms of its entries.
+
+    >>> log_text([1, 1, 2]), log_text([])
+    ('"1 1 2"', 'an empty log')
+    """
+    text = " ".join(map(str, terms))
+    return f'"{text}"' if text else "an empty log"
 
 
 def describe_configuration(configuration: Configuration) -> str:

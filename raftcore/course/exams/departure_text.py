@@ -5,7 +5,7 @@ Raft's own rule, and `actual` those of the changed rule.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from raftcore.checks.format import describe_entry
@@ -31,7 +31,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.persistent_state import Session
-from raftcore.vocabulary.wording import entries_text, join_with_and
+from raftcore.vocabulary.wording import entries_text, join_with_and, log_text
 
 ROLE = field_effect("role")
 LOG_TERMS = "left entries with the terms:"
@@ -53,7 +53,7 @@ def describe_situation(server: ServerId, rule: str, arguments: tuple[Any, ...]) 
     subject = f"{server}, a {me.role.value} in term {me.current_term}"
     if me.role is LEADER:
         subject = f"{server}, the leader of term {me.current_term}"
-    log = _describe_log(entry.term for entry in me.log.entries)
+    log = _describe_log([entry.term for entry in me.log.entries])
     state = f"{log} and commitIndex {me.commit_index}"
     match request:
         case RequestVote():
@@ -115,9 +115,8 @@ def _describe_votes(voters: Sequence[ServerId]) -> str:
     return f"the {'vote' if len(voters) == 1 else 'votes'} of {join_with_and(voters)}"
 
 
-def _describe_log(terms: Iterable[Term]) -> str:
-    text = " ".join(map(str, terms))
-    return f'the log "{text}"' if text else "an empty log"
+def _describe_log(terms: Sequence[Term]) -> str:
+    return f"the log {log_text(terms)}" if terms else log_text(terms)
 
 
 def _by_server(indexes: Mapping[ServerId, Index]) -> str:
@@ -144,8 +143,8 @@ def _describe_message(message: object) -> str:
         case AppendEntries(prev_log_index=index):
             entries = "no entries"
             if message.entries:
-                terms = " ".join(str(entry.term) for entry in message.entries)
-                entries = f'{entries_text(index + 1, index + len(message.entries))}: "{terms}"'
+                terms = log_text(entry.term for entry in message.entries)
+                entries = f"{entries_text(index + 1, index + len(message.entries))}: {terms}"
             return (
                 f"an AppendEntries (term {message.term}, prevLogIndex {index}, prevLogTerm "
                 f"{message.prev_log_term}, {entries}, leaderCommit {message.leader_commit})"

@@ -24,12 +24,14 @@ from raftcore.course.exams.departure_text import (
     describe_situation,
 )
 from raftcore.fuzz.runner import replay, with_long_timeout
+from raftcore.trace.trace import Trace
 from raftcore.user_code.comparison import RuleCall, differences
 from raftcore.user_code.difference_text import difference_text
 from raftcore.user_code.effects import Effects
 from raftcore.user_code.guard import guarded
 from raftcore.user_code.rulebook import RAFT, Rulebook
-from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
+from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId
+from raftcore.vocabulary.events import EntriesAppended, RoleChanged
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.scenario import Scenario
 
@@ -38,12 +40,20 @@ QUORUM_USERS = "start_election", "handle_request_vote_reply", "advance_commit_in
 
 
 class Departure(NamedTuple):
-    """A call of `rule`. `text` has the values that decide it, and what each of the rules does."""
+    """A call of `rule`.
+
+    Attributes:
+        position: How many events of the trace come before it.
+        text: The values that decide it, and what each of the rules does.
+        last_index: Where the server's log ends before the call; 0 if the rule gets no log.
+    """
 
     at_ms: float
+    position: int
     server: ServerId
     rule: str
     text: str
+    last_index: Index
 
 
 class Departures:
@@ -88,7 +98,7 @@ class Departures:
             watcher.cluster = cluster
             with suppress(Exception):  # After the harm, even a correct rule may fail.
                 cluster.run_to(end_ms)
-        return watcher.departures
+            return [_place(departure, cluster.trace) for departure in watcher.departures]
 
 
 class _Watcher:
@@ -123,10 +133,21 @@ class _Watcher:
         if len(self.departures) >= self._limit:
             self._rules = RAFT
         elif decisions := self._compare(server, name, arguments):
-            at_ms = self.cluster.now_ms if self.cluster else 0.0
-            text = f"{describe_situation(server, name, arguments)} {decisions}"
-            self.departures.append(Departure(at_ms, server, name, text))
+            self.departures.append(self._departure(server, name, arguments, decisions))
         return getattr(self._rules, name)(*arguments)
+
+    def _departure(
+        self, server: ServerId, name: str, arguments: tuple[Any, ...], decisions: str
+    ) -> Departure:
+        me = arguments[0]
+        at_ms = self.cluster.now_ms if self.cluster else 0.0
+        position = len(self.cluster.trace) if self.cluster else 0
+        last_index = 0
+        if isinstance(me, NodeState):
+            position += len(me.events)  # The trace gets the events of a step only at its end.
+            last_index = me.log.last_index
+        text = f"{describe_situation(server, name, arguments)} {decisions}"
+        return Departure(at_ms, position, server, name, text, last_index)
 
     def _compare(self, server: ServerId, name: str, arguments: tuple[Any, ...]) -> str:
         """What the changed rule and Raft's own would do in this call; "" if they do the same."""
@@ -147,6 +168,20 @@ class _Watcher:
         if not effects:
             return ""
         return f"The changed rule {difference_text(arguments[-1], expected, actual, effects[0])}."
+
+
+def _place(departure: Departure, trace: Trace) -> Departure:
+    """Move a departure behind what led to it, where the trace records that only after the call."""
+    position = departure.position
+    events = trace[position : trace.position_at(departure.at_ms)]
+    server = trace.view_after(position).servers[departure.server]
+    has_unrecorded_entries = departure.last_index > server.log.last_index
+    for next_position, event in enumerate(events, position + 1):
+        if isinstance(event, RoleChanged) and departure.rule == "start_leading":
+            return departure._replace(position=next_position)
+        if isinstance(event, EntriesAppended) and has_unrecorded_entries:
+            return departure._replace(position=next_position)
+    return departure
 
 
 def _try_rule(rules: Rules, name: str, arguments: tuple[Any, ...]) -> Effects:

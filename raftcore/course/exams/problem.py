@@ -1,6 +1,6 @@
 """The logs of an exam problem, and what they reveal about the leaders that wrote them."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
@@ -108,7 +108,3 @@ def recency(log: Log) -> tuple[Term, Index]:
     """The log with the greater result is the more up-to-date one (§5.4.1)."""
     last_term = log[-1] if log else 0
     return last_term, len(log)
-
-
-def log_text(log: Sequence[Term]) -> str:
-    return f'"{" ".join(map(str, log))}"' if log else "an empty log"

@@ -4,7 +4,7 @@ It uses a hunt's runs, checks and shrinker. But a hunt fails at the first depart
 whereas this search counts only harm.
 """
 
-from collections import defaultdict, deque
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from math import inf
 from typing import Literal
@@ -24,8 +24,10 @@ from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
 from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.reports.counterexample import Counterexample
-from raftcore.fuzz.reports.terms.chapter import Chapter, Passage, fill
-from raftcore.fuzz.reports.terms.teller import describe_answer, tell_terms
+from raftcore.fuzz.reports.terms.chapter import fill
+from raftcore.fuzz.reports.terms.facts import Note
+from raftcore.fuzz.reports.terms.teller import tell_terms
+from raftcore.fuzz.reports.terms.wording import describe_answer
 from raftcore.fuzz.runner import LINEARIZABILITY, NEED_SESSIONS, replay, with_long_timeout
 from raftcore.user_code.errors import hide_wrapper_frames
 from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
@@ -67,9 +69,6 @@ MAX_STUCK_RUNS = 3
 
 STUCK_STORY_MS = 750
 """How much of the time without a write the story tells."""
-
-NOTE_MARK = "  > "
-"""Sets a departure apart from the story."""
 
 
 @public_class
@@ -285,7 +284,7 @@ def _harm_lines(
         end = violation.evidence[-1] + 1
     yield f"\n{fill(setting)}"
     notes = _departure_notes(Departures(cluster.scenario, rules, end_ms), violation)
-    yield from _story_lines(tell_terms(cluster.trace, end, inf), notes)
+    yield from map(str, tell_terms(cluster.trace, end, inf, notes))
     if is_stuck:
         yield "The run goes on without another fault, and no write succeeds."
         yield ""
@@ -293,7 +292,7 @@ def _harm_lines(
         yield _describe_scope(config)
 
 
-def _departure_notes(departures: Departures, harm: Violation) -> list[Passage]:
+def _departure_notes(departures: Departures, harm: Violation) -> list[Note]:
     """Each rule's first departure. That may be harmless, so the one behind the harm is added."""
     if not departures.all:
         return []
@@ -306,26 +305,9 @@ def _departure_notes(departures: Departures, harm: Violation) -> list[Passage]:
         labels[departures.all[-1]] = "A later departure"
     labels[first] = "First departure from Raft"
     return [
-        Passage(departure.at_ms, f"{labels[departure]}: {departure.text}")
+        Note(departure.position, f"{labels[departure]}: {departure.text}")
         for departure in sorted(labels, key=departures.all.index)
     ]
-
-
-def _story_lines(chapters: list[Chapter], notes: list[Passage]) -> Iterator[str]:
-    """The chapters, with each note as a paragraph after all that has happened up to its time."""
-    waiting_notes = deque(notes)
-    for chapter in chapters:
-        passages: list[Passage] = []
-        for passage in chapter.passages:
-            while waiting_notes and waiting_notes[0].at_ms < passage.at_ms:
-                if passages:
-                    yield str(Chapter(passages, ""))
-                    passages = []
-                yield fill(f"{NOTE_MARK}{waiting_notes.popleft().text}")
-            passages.append(passage)
-        yield str(Chapter(passages, chapter.logs))
-    for note in waiting_notes:
-        yield fill(f"{NOTE_MARK}{note.text}")
 
 
 def _describe_harm(violation: Violation, cluster: Cluster) -> str:

@@ -3,6 +3,7 @@
 import re
 from contextlib import suppress
 from functools import cache
+from math import inf
 
 import pytest
 from helpers.mentions import Mentions
@@ -13,6 +14,8 @@ from raftcore import Cluster, RuleError, Rules
 from raftcore.course.exams.departures import Departure, Departures
 from raftcore.course.exams.harm_runs import HarmRun, Stage
 from raftcore.course.exams.rule_changes import SETTINGS_BY_RULE, TEXTBOOK
+from raftcore.fuzz.reports.terms.facts import Note
+from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.messages import AppendEntries, RequestVote
@@ -139,7 +142,7 @@ def numbers_in(text: str, *names: str) -> tuple[int, ...]:
 def test_the_values_of_a_departure_are_those_of_the_recording(name: str):
     cluster, departures = run_with_departures(name)
     trace = cluster.trace
-    for at_ms, server, _, text in departures[:10]:
+    for at_ms, _, server, _, text, _ in departures[:10]:
         positions = range(trace.position_before(at_ms), trace.position_at(at_ms) + 1)
         states = [trace.view_after(position).servers[server] for position in positions]
         messages = [
@@ -167,6 +170,78 @@ def test_the_values_of_a_departure_are_those_of_the_recording(name: str):
                 for message in messages
                 if isinstance(message, RequestVote)
             }
+
+
+@pytest.mark.parametrize("name", ["old term", "all servers", "far back", "refusal", "entries"])
+def test_each_match_index_and_next_index_is_that_of_the_recording(name: str):
+    cluster, departures = run_with_departures(name)
+    for departure in departures[:10]:
+        progress = cluster.trace.view_after(departure.position).servers[departure.server].progress
+        situation = departure.text.split("The changed rule")[0]
+        if "nextIndex" in situation:
+            follower = progress[re.findall(r"for (S\d)", situation)[0]]
+            recorded_indexes = follower.next_index, follower.match_index
+            assert numbers_in(situation, "nextIndex", "matchIndex") == recorded_indexes
+        else:
+            groups = re.findall(r"(\d+) for (\D+(?:\d(?:, | and )S)*\d)", situation)
+            indexes = {peer: int(index) for index, peers in groups for peer in names_in(peers)}
+            assert indexes == {peer: progress[peer].match_index for peer in progress}
+
+
+def names_in(text: str) -> list[str]:
+    return re.findall(r"S\d", text)
+
+
+ENTRIES = r"entr(?:y|ies) (\d+)(?:–(\d+))?"
+NAMES = r"((?:S\d(?:, | and )?)+|all others)"
+
+
+def told_log_lengths(story: str, servers: tuple[str, ...]) -> dict[str, int]:
+    """How long each log is, for a reader who has only these sentences."""
+    lengths = dict.fromkeys(servers, 0)
+    for sentence in story.split(". "):
+        for name, first, last in re.findall(rf"(S\d) (?:also )?appends? {ENTRIES}", sentence):
+            lengths[name] = int(last or first)
+        for names, first, _ in re.findall(rf"{NAMES} deletes? \D*{ENTRIES}", sentence):
+            lengths |= dict.fromkeys(names_in(names), int(first) - 1)
+        if "copies" in sentence:
+            leader = names_in(sentence)[0]
+            for first, last, names in re.findall(rf"(?:it|them|{ENTRIES}) to {NAMES}", sentence):
+                followers = names_in(names) or set(servers) - {leader}
+                lengths |= dict.fromkeys(followers, int(last or first or lengths[leader]))
+    return lengths
+
+
+def story_before(departure: Departure, cluster: Cluster) -> str:
+    notes = [Note(departure.position, departure.text)]
+    texts = []
+    for chapter in tell_terms(cluster.trace, max_commands=inf, notes=notes):
+        texts += [passage.text for passage in chapter.passages]
+        if chapter.note:
+            return " ".join(texts)
+    raise AssertionError("the story lacks the note")
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_the_log_in_a_note_is_the_one_that_the_story_has_told_so_far(name: str):
+    cluster, departures = run_with_departures(name)
+    for departure in departures[:5]:
+        situation = departure.text.split("The changed rule")[0]
+        lengths = [len(log.split()) for log in re.findall(r'the log "(.*?)"', situation)]
+        lengths += map(int, re.findall(r"log ends at index (\d+)", situation))
+        if "an empty log" in situation:
+            lengths.append(0)
+        told_lengths = told_log_lengths(story_before(departure, cluster), cluster.server_ids)
+        assert set(lengths) <= {told_lengths[departure.server]}, departure.text
+
+
+@pytest.mark.parametrize("name", ["counting", "old term"])
+def test_a_win_or_a_commit_is_told_after_the_departure_that_causes_it(name: str):
+    cluster, departures = run_with_departures(name)
+    story = story_before(departures[0], cluster)
+    term = numbers_in(departures[0].text, "term")[0]
+    consequence = f"Term {term}: {departures[0].server} wins" if name == "counting" else "although"
+    assert consequence not in story
 
 
 @pytest.mark.parametrize("name", SETTINGS_BY_RULE)

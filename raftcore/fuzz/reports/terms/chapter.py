@@ -9,12 +9,14 @@ from typing import NamedTuple
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.wording import join_with_and
+from raftcore.vocabulary.wording import join_with_and, log_text
 
 LINE_WIDTH = 65
 """An output of this width fits beside a docked lab."""
 
 INDENT = "    "
+
+NOTE_MARK = "  > "
 
 CAPTION_CHARACTERS = 300
 """About five lines of a docked lab."""
@@ -38,19 +40,25 @@ class Passage(NamedTuple):
 
 
 class Chapter(NamedTuple):
-    """The passages of one leader's time, and the logs afterwards; "" if none has changed."""
+    """The passages of one leader's time, and the logs afterwards; "" if none has changed.
+
+    A `note` ends a chapter early, and the next chapter goes on from there.
+    """
 
     passages: Sequence[Passage]
     logs: str
+    note: str = ""
 
     def __str__(self) -> str:
-        text = fill(" ".join(passage.text for passage in self.passages))
-        if not self.logs:
-            return text
-        logs = f"{INDENT}Now {self.logs}."
-        if len(logs) > LINE_WIDTH:  # Don't break a line inside a log.
-            logs = logs.replace("; ", f";\n{INDENT}{INDENT}")
-        return f"{text}\n{logs}"
+        paragraphs = [fill(" ".join(passage.text for passage in self.passages))]
+        if self.logs:
+            logs = f"{INDENT}Now {self.logs}."
+            if len(logs) > LINE_WIDTH:  # Don't break a line inside a log.
+                logs = logs.replace("; ", f";\n{INDENT}{INDENT}")
+            paragraphs.append(logs)
+        if self.note:
+            paragraphs.append(fill(f"{NOTE_MARK}{self.note}"))
+        return "\n".join(filter(None, paragraphs))
 
 
 def fill(text: str) -> str:
@@ -125,11 +133,9 @@ def describe_logs(view: ClusterView) -> str:
 
 def _describe_log(log: LogView) -> str:
     last_term, last_index = log.end
-    if not last_index:
-        return "an empty log"
     if log.base_index or last_index > MAX_LISTED_ENTRIES:
         return f"a log that ends with entry {last_index:,} of term {last_term}"
-    return '"' + " ".join(str(entry.term) for entry in log) + '"'
+    return log_text(entry.term for entry in log)
 
 
 def with_verb(names: Iterable[ServerId], singular: str, plural: str) -> str:

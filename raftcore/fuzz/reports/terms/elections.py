@@ -1,6 +1,7 @@
 """The facts of elections: how each turns out, and whose votes a winner has."""
 
 from collections import defaultdict
+from collections.abc import Container
 
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.fuzz.reports.terms.facts import Candidacy, Won
@@ -15,18 +16,20 @@ from raftcore.vocabulary.quorum import is_quorum
 class Elections:
     """The elections in the first `end` events, by the positions at which they begin or are won."""
 
-    def __init__(self, trace: Trace, end: int) -> None:
+    def __init__(self, trace: Trace, end: int, note_positions: Container[int]) -> None:
         self.candidacies: dict[int, Candidacy] = {}
         self.wins: dict[int, Won] = {}
         self._trace = trace
         self._latest: dict[ServerId, Candidacy] = {}
         self._undisturbed: dict[tuple[ServerId, Term], Candidacy] = {}
-        """Those begun since the last fault. A later refusal would be told before that fault."""
+        """Those begun since the last fault or note. A later refusal would be told too early."""
         self._cast: dict[tuple[ServerId, Term], set[ServerId]] = defaultdict(set)
         self._received: dict[ServerId, list[RequestVoteReply]] = defaultdict(list)
         self._log_ends: dict[tuple[ServerId, ServerId], tuple[Term, int]] = {}
         """How each voter's log ended when it last voted for each candidate."""
         for position, event in enumerate(trace[:end]):
+            if position in note_positions:
+                self._undisturbed.clear()
             self._take(position, event)
         view = trace.view_after(end)
         wins = {(win.server, win.term) for win in self.wins.values()}
@@ -53,11 +56,9 @@ class Elections:
             case ev.VoteCounted(server=name, pre_vote=False) if name in self._latest:
                 votes = self._trace.view_after(position + 1).servers[name].votes
                 self._latest[name].votes = len({name, *votes})
-            case ev.VoteDenied(pre_vote=False) if (
-                event.candidate,
-                event.term,
-            ) in self._undisturbed:
-                self._undisturbed[event.candidate, event.term].refusers.append(event.server)
+            case ev.VoteDenied(pre_vote=False):
+                if refused_candidacy := self._undisturbed.get((event.candidate, event.term)):
+                    refused_candidacy.refusers.append(event.server)
             case ev.MessageSent(message=RequestVote(term=term)):
                 # Until it asks for votes, a crash may undo a candidate's vote for itself.
                 self._cast[event.source, term].add(event.source)

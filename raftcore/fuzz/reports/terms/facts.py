@@ -186,10 +186,17 @@ class Answered(Struct):
     predates_crash: bool
 
 
+class Note(Struct):
+    """A remark that stands apart from the story, after its first `position` events."""
+
+    position: int
+    text: str
+
+
 Fault: TypeAlias = Acted | Rebooted | CutOff
 Election: TypeAlias = Candidacy | Lost | Won | SteppedDown
 LogChange: TypeAlias = Replicated | Overwritten | Committed | Deleted | WronglyAppended | Installed
-Fact: TypeAlias = Fault | Election | LogChange | Missed | Answered | Halted
+Fact: TypeAlias = Fault | Election | LogChange | Missed | Answered | Halted | Note
 
 
 class Stretch(Struct):

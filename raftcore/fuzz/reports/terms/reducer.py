@@ -4,7 +4,8 @@ Faults, changes of leader, departures from Raft and answers to clients are state
 Between two of them, all that one leader does is one stretch, and so are all candidacies.
 """
 
-from collections import Counter
+from collections import Counter, deque
+from collections.abc import Sequence
 from typing import Literal
 
 from raftcore.fuzz.reports.story import action_texts
@@ -37,27 +38,35 @@ LOG_EVENTS = {
 }
 
 
-def reduce_trace(trace: Trace, end: int, has_details: bool) -> list[facts.Stretch]:
+def reduce_trace(
+    trace: Trace, end: int, has_details: bool, notes: Sequence[facts.Note] = ()
+) -> list[facts.Stretch]:
     """The facts of the first `end` events. The details are answers, refusals and retries."""
-    reducer = _Reducer(trace, end, has_details)
+    elections = Elections(trace, end, {note.position for note in notes})
+    reducer = _Reducer(trace, end, has_details, elections)
+    waiting_notes = deque(notes)
     for position, event in enumerate(trace[:end]):
         reducer.position = position
+        while waiting_notes and waiting_notes[0].position <= position:
+            reducer.state(waiting_notes.popleft())
         reducer.take(event)
     reducer.position = end
     reducer.end_stretches()
+    for note in waiting_notes:
+        reducer.state(note)
     return reducer.stretches
 
 
 class _Reducer:
     """Turns events into stretches of facts. `position` is that of the current event."""
 
-    def __init__(self, trace: Trace, end: int, has_details: bool) -> None:
+    def __init__(self, trace: Trace, end: int, has_details: bool, elections: Elections) -> None:
         self.position = 0
         self.stretches: list[facts.Stretch] = []
         self._trace = trace
         self._has_details = has_details
         self._action_texts = dict(action_texts(trace))
-        self._elections = Elections(trace, end)
+        self._elections = elections
         self._last_changes = {
             event.server: position
             for position, event in enumerate(trace[:end])
@@ -94,7 +103,7 @@ class _Reducer:
             case ev.LinkChanged():
                 self._take_link(event)
             case ev.Halted():
-                self._state(event)
+                self.state(event)
             case ev.RoleChanged():
                 self._take_role(event)
             case ev.MessageSent(message=ClientRequest() as request, copy_of=0):
@@ -110,11 +119,11 @@ class _Reducer:
                 route = self._trace.view_after(self.position + 1).routes.get(event.client)
                 name = route.answered_by if route else None
                 is_down = name is not None and not self._view.servers[name].alive
-                self._state(facts.Answered(event, name, is_down))
+                self.state(facts.Answered(event, name, is_down))
             case ev.ServerEvent() if type(event) in LOG_EVENTS and self._view.reports_logs:
                 self._take_log_event(event)
 
-    def _state(self, fact: facts.Fact) -> None:
+    def state(self, fact: facts.Fact) -> None:
         self.end_stretches()
         self.stretches.append(facts.Stretch(self.position, self.position, [fact]))
 
@@ -146,7 +155,7 @@ class _Reducer:
         if isinstance(action, Heal | Partition | Isolate):
             next_events = self._trace[self.position + 1 : self.position + 2]
             if any(type(event) is ev.LinkChanged for event in next_events):
-                self._state(_network_change(self._view, action, text))
+                self.state(_network_change(self._view, action, text))
             return
         match action, self.stretches[-1].facts if self.stretches else []:
             case Restart(server=name), [facts.Acted(action=Crash() as crash)] if (
@@ -155,7 +164,7 @@ class _Reducer:
                 start = self.stretches[-1].start
                 self.stretches[-1] = facts.Stretch(start, self.position, [facts.Rebooted(name)])
             case _:
-                self._state(facts.Acted(action, text))
+                self.state(facts.Acted(action, text))
 
     def _take_link(self, event: ev.LinkChanged) -> None:
         self.end_stretches()  # A live cut has no action, and is told where it holds up an entry.
@@ -166,12 +175,12 @@ class _Reducer:
     def _take_role(self, event: ev.RoleChanged) -> None:
         server = self._view.servers[event.server]
         if server.role is LEADER:
-            self._state(self._step_down(server, event))
+            self.state(self._step_down(server, event))
         if self.position in self._elections.candidacies:
             self._candidacies[self.position] = self._elections.candidacies[self.position]
         elif event.role is LEADER:
             self._withdraw_start_of_win(event.server, event.term)
-            self._state(self._elections.wins[self.position])
+            self.state(self._elections.wins[self.position])
             self._told_obstacles.clear()
 
     def _withdraw_start_of_win(self, name: Address | None, term: Term) -> bool:
@@ -253,7 +262,7 @@ class _Reducer:
                 if self._last_changes.get(server.id, 0) < self.position:
                     self._replication_of(event.leader).dropped[server.id] = Reason.REFUSED
             case ev.SnapshotInstalled():
-                self._state(facts.Installed(server.id, event.last_included_index, server.leader))
+                self.state(facts.Installed(server.id, event.last_included_index, server.leader))
             case ev.LogTruncated():
                 self._note_deletion(server, event)
             case ev.Committed():
@@ -268,7 +277,7 @@ class _Reducer:
             leader = cause.source
             if flaw := _flaw_in_accepting(cause.message, server):
                 term = server.current_term
-                self._state(facts.WronglyAppended(server.id, term, list(entries), cause, flaw))
+                self.state(facts.WronglyAppended(server.id, term, list(entries), cause, flaw))
                 return
             last_sent_index = cause.message.prev_log_index + len(cause.message.entries)
             unsent = [index for index in entries if index > last_sent_index]
@@ -282,7 +291,7 @@ class _Reducer:
             replication.copied[server.id].extend(entries)
         if cause and unsent:
             term = server.current_term
-            self._state(facts.WronglyAppended(server.id, term, unsent, cause, "not sent"))
+            self.state(facts.WronglyAppended(server.id, term, unsent, cause, "not sent"))
 
     def _note_repeats(self, replication: Replication, entries: dict[Index, Entry]) -> None:
         for index, entry in entries.items():
@@ -301,7 +310,7 @@ class _Reducer:
         lost = [index for index in indexes if self._committed.get(index) == log[index]]
         cause = self._cause_of(event)
         if not cause or cause.is_late or not _must_delete(server, indexes[0], cause.message):
-            self._state(facts.Deleted(server.id, indexes, cause, lost, server.commit_index))
+            self.state(facts.Deleted(server.id, indexes, cause, lost, server.commit_index))
             return
         if self._replications.keys() - {cause.source}:
             self.end_stretches()
@@ -324,7 +333,7 @@ class _Reducer:
         self._committed.update(news)
         has_flaw = commit.replaced or commit.only_holders or commit.earlier_term
         if has_flaw or commit.lacks_majority or server.role is not LEADER:
-            self._state(commit)
+            self.state(commit)
             return
         earlier_commit = self._replication_of(server.id).commit
         if earlier_commit and earlier_commit.configuration != commit.configuration:

@@ -1,32 +1,36 @@
 """Tells a run term by term: it words the facts, and begins a chapter at each win."""
 
+from collections.abc import Sequence
+
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.chapter import Chapter, Passage, as_sentence, describe_logs
 from raftcore.fuzz.reports.terms.reducer import reduce_trace
-from raftcore.fuzz.reports.terms.wording import describe_answer, word
+from raftcore.fuzz.reports.terms.wording import word
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Heal, Restart
-
-__all__ = ["describe_answer", "tell_terms"]
 
 FEW_COMMANDS = 8
 
 
 def tell_terms(
-    trace: Trace, end: int | None = None, max_commands: float = FEW_COMMANDS
+    trace: Trace,
+    end: int | None = None,
+    max_commands: float = FEW_COMMANDS,
+    notes: Sequence[facts.Note] = (),
 ) -> list[Chapter]:
     """Tell the first `end` events, with a chapter for each election that was won.
 
     If there are at most `max_commands` commands, they are named, and so are answers and refusals.
+    The `notes` must be in the order of their positions.
     """
     events = trace[:end]
     command_count = sum(type(event) is ev.Invoked for event in events)
     has_details = command_count <= max_commands
-    stretches = reduce_trace(trace, len(events), has_details)
+    stretches = reduce_trace(trace, len(events), has_details, notes)
     start_view = trace.view_after(_count_start_events(trace))
     told_logs = describe_logs(start_view)
-    chapters = []
+    chapters: list[Chapter] = []
     passages = []
     if any(server.log.last_index for server in start_view.servers.values()):
         passages.append(Passage(0.0, f"At first, {told_logs}."))
@@ -35,13 +39,18 @@ def tell_terms(
     latest_end = -1
     for stretch in [*stretches, None]:
         view = trace.view_after(stretch.end if stretch else len(events))
-        if passages and (not stretch or isinstance(stretch.facts[0], facts.Won)):
+        fact = stretch.facts[0] if stretch else None
+        if (passages or chapters) and (not fact or isinstance(fact, facts.Won)):
             logs = describe_logs(view)
             has_changed = logs != told_logs and view.reports_logs
-            chapters.append(Chapter(passages, logs if has_changed else ""))
+            if passages or has_changed:
+                chapters.append(Chapter(passages, logs if has_changed else ""))
             told_logs = logs
             passages = []
-        if stretch:
+        if isinstance(fact, facts.Note):
+            chapters.append(Chapter(passages, "", fact.text))
+            passages = []
+        elif stretch:
             clauses = [word(fact, len(view.servers), has_details) for fact in stretch.facts]
             if stretch.start < latest_end:
                 clauses[0] = f"meanwhile, {clauses[0]}"

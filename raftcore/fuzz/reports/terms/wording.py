@@ -44,6 +44,8 @@ def word(fact: facts.Fact, size: int, has_details: bool) -> str:
             text = f"{fact.text}, and can't reach {join_with_and(sorted_naturally(fact.outsiders))}"
         case facts.Acted():
             text = f"the earlier cuts end, and {fact.text}" if fact.restores_links else fact.text
+        case facts.Note():
+            text = fact.text
         case facts.Rebooted():
             text = f"{fact.server} crashes and restarts"
         case facts.CutOff():

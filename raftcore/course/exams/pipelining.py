@@ -14,9 +14,17 @@ from raftcore.vocabulary.basic_types import REPLICATE, ServerId
 
 def depends_on_pipelining(counterexample: Counterexample, rules: Rules) -> bool:
     """Whether the same faults no longer violate the property with the nextIndex of Figure 2."""
+    if _is_violated(counterexample, _without_pipelining(rules)):
+        return False
+    # No check reports a leader that deletes a committed entry, with or without pipelining.
+    return _is_violated(counterexample, rules)
+
+
+def _is_violated(counterexample: Counterexample, rules: Rules) -> bool:
     violation = counterexample.violation
-    rulebook = with_long_timeout(_without_pipelining(rules))
-    return replay(counterexample.scenario, rulebook, violation.property, violation.at_ms) is None
+    rulebook = with_long_timeout(rules)
+    failure = replay(counterexample.scenario, rulebook, violation.property, violation.at_ms)
+    return failure is not None
 
 
 def _without_pipelining(rules: Rules) -> Rules:

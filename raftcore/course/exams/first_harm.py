@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.format import describe_entry
 from raftcore.checks.invariants.commitment import LeaderCompleteness
+from raftcore.checks.invariants.log import LeaderAppendOnly
 from raftcore.checks.violation import Violation
 from raftcore.course.exams.harm_runs import HARMS
 from raftcore.fuzz.reports.counterexample import Counterexample
@@ -65,9 +66,11 @@ def _losses_by_leaders(trace: Trace) -> Iterator[Violation]:
             continue
         if server.role is not LEADER:
             continue
+        name = LeaderCompleteness.name
         verb = "lacks"
         log = server.log
         if isinstance(event, LogTruncated):  # It may write the same commands again at once.
+            name = LeaderAppendOnly.name
             verb = "deletes"
             log = trace.view_at(event.at_ms).servers[event.server].log
         commands = dict(enumerate((entry.command for entry in log), 1))
@@ -77,5 +80,4 @@ def _losses_by_leaders(trace: Trace) -> Iterator[Violation]:
                     f"{server.id}, the leader of term {server.current_term}, {verb} "
                     f"{describe_entry(entry)} at index {index}, committed in term {term}"
                 )
-                name = LeaderCompleteness.name
                 yield Violation(name, event.at_ms, sentence, (server.id,), (position,))

@@ -158,6 +158,12 @@ def test_the_values_of_a_departure_are_those_of_the_recording(name: str):
             assert numbers_in(situation, "commitIndex")[0] in {it.commit_index for it in states}
         for index in re.findall(r"makes S\d set commitIndex to (\d+)", text):
             assert states[-1].commit_index >= int(index)
+        for indexes in re.findall(r"nextIndex (\d+) and matchIndex (\d+)", situation):
+            next_index, match_index = map(int, indexes)
+            assert next_index > match_index
+            follower = re.findall(r"matchIndex \d+ for (S\d)", situation)[0]
+            progresses = [state.progress.get(follower) for state in states]
+            assert match_index in {progress.match_index for progress in progresses if progress}
         if "leaderCommit" in situation:
             assert numbers_in(situation, "prevLogIndex", "prevLogTerm", "leaderCommit") in {
                 (message.prev_log_index, message.prev_log_term, message.leader_commit)

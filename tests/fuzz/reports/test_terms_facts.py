@@ -2,8 +2,9 @@
 
 import re
 from bisect import bisect_right
-from itertools import permutations
+from itertools import permutations, product
 from math import inf
+from random import Random
 
 import pytest
 from helpers.recorded_runs import run_of
@@ -19,6 +20,8 @@ from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.fuzz.reports.terms.wording import word
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import Submit
+from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import AppendEntriesReply
 from raftcore.vocabulary.reasons import Reason
 
@@ -236,3 +239,39 @@ def test_correct_raft_is_never_told_as_a_departure(told: Told):
     text = " ".join(map(str, tell_terms(told.trace, max_commands=inf)))
     departures = re.findall(r"although|also\s+appends|in\s+place\s+of|already\s+applied", text)
     assert not (told.is_correct and departures)
+
+
+def test_each_follower_that_is_said_to_miss_an_entry_lacks_it(told: Told):
+    for stretch in told.stretches:
+        copies = [fact.copied for fact in stretch.facts if isinstance(fact, facts.Replicated)]
+        for fact in stretch.facts:
+            if not isinstance(fact, facts.Missed):
+                continue
+            servers = told.trace.view_after(stretch.end).servers
+            leaders_log = servers[fact.leader].log
+            for name, index in product(fact.followers, fact.indexes):
+                assert all(index not in copied.get(name, ()) for copied in copies)
+                log = servers[name].log
+                assert index > log.base_index
+                if leaders_log.base_index < index <= min(log.last_index, leaders_log.last_index):
+                    is_leader = servers[fact.leader].role == "leader"
+                    assert not is_leader or log[index] != leaders_log[index]
+
+
+def test_a_reply_predates_a_crash_exactly_if_its_sender_is_down():
+    outcomes = set()
+    for seed in seeds(30, weekly=300):
+        cluster = Cluster(3, seed)
+        leader = cluster.run_until_elected()
+        cluster.run_for(100)
+        cluster.act(Submit(cluster.now_ms, "C1", Set("x", "1"), through=leader))
+        cluster.run_for(Random(seed).uniform(0, 60))
+        cluster.crash(*(name for name in cluster.server_ids if name != leader))
+        cluster.run_for(100)
+        for stretch in reduce_trace(cluster.trace, len(cluster.trace), has_details=True):
+            servers = cluster.trace.view_after(stretch.end).servers
+            for fact in stretch.facts:
+                if isinstance(fact, facts.Committed):
+                    assert fact.cause.predates_crash != servers[fact.cause.source].alive
+                    outcomes.add(fact.cause.predates_crash)
+    assert outcomes == {True, False}

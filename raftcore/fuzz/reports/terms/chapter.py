@@ -1,6 +1,5 @@
 """The parts of a run's story. A chapter lasts from one election that is won until the next."""
 
-import re
 import textwrap
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
@@ -31,12 +30,14 @@ class Passage(NamedTuple):
     Attributes:
         is_prelude: Whether it tells a fault or a candidacy, which leads up to what follows.
         is_repair: Whether it tells a restart or a heal.
+        is_win: Whether it tells that an election is won.
     """
 
     at_ms: float
     text: str
     is_prelude: bool = False
     is_repair: bool = False
+    is_win: bool = False
 
 
 class Chapter(NamedTuple):
@@ -78,23 +79,18 @@ def captions(chapters: Iterable[Chapter]) -> list[Passage]:
     election_ms: float | None = None
     for chapter in chapters:
         for passage in chapter.passages:
-            is_win = _tells_win(passage)
-            if passage.at_ms == election_ms and not is_win:
+            if passage.at_ms == election_ms and not passage.is_win:
                 _add_to_captions(joined, [passage], begins_caption=False)
             elif passage.is_prelude:
                 preludes.append(passage)
             else:
-                begins_caption = is_win or _ends_at(joined, election_ms)
+                begins_caption = passage.is_win or _ends_at(joined, election_ms)
                 _add_to_captions(joined, [*preludes, passage], begins_caption)
                 preludes = []
-                if is_win:
+                if passage.is_win:
                     election_ms = passage.at_ms
     _add_to_captions(joined, preludes, begins_caption=_ends_at(joined, election_ms))
     return joined
-
-
-def _tells_win(passage: Passage) -> bool:
-    return bool(re.match(r"Term \d+: \S+ wins", passage.text))
 
 
 def _ends_at(joined: list[Passage], at_ms: float | None) -> bool:

@@ -63,7 +63,8 @@ def _passage(at_ms: float, clauses: list[str], fact: facts.Fact) -> Passage:
     is_prelude = isinstance(fact, facts.Fault | facts.Candidacy | facts.Lost | facts.SteppedDown)
     action = fact.action if isinstance(fact, facts.Acted) else None
     is_repair = isinstance(fact, facts.Rebooted) or isinstance(action, Heal | Restart)
-    return Passage(at_ms, " ".join(map(as_sentence, clauses)), is_prelude, is_repair)
+    text = " ".join(map(as_sentence, clauses))
+    return Passage(at_ms, text, is_prelude, is_repair, is_win=isinstance(fact, facts.Won))
 
 
 def _without_idle_opening(

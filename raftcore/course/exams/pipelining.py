@@ -16,7 +16,7 @@ def depends_on_pipelining(counterexample: Counterexample, rules: Rules) -> bool:
     """Whether the same faults no longer violate the property with the nextIndex of Figure 2."""
     if _is_violated(counterexample, _without_pipelining(rules)):
         return False
-    # No check reports a leader that deletes a committed entry, with or without pipelining.
+    # A replay sees only what a check reports, and the first harm may be a loss that none does.
     return _is_violated(counterexample, rules)
 
 

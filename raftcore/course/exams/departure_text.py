@@ -171,7 +171,7 @@ def describe_decisions(
     actual: Effects,
     differing_effects: Sequence[str],
 ) -> str:
-    """What the changed rule does and what Raft would do; "" if the paper has no word for it."""
+    """What the changed rule does, from the verb on, and what Raft would do; "" if not in words."""
     changed_decisions = _decisions(arguments, actual, expected)
     raft_decisions = _decisions(arguments, expected, actual)
     contrasts = {
@@ -184,7 +184,7 @@ def describe_decisions(
     explains_the_rest = any(changed_decisions.get(effect) in contrasts for effect in MAIN_EFFECTS)
     decisions = list(contrasts)[: 1 if explains_the_rest else MAX_DECISIONS]
     return (
-        f"The changed rule makes {server} {' and '.join(decisions)}. "
+        f"makes {server} {' and '.join(decisions)}. "
         f"In Raft, it would {' and '.join(contrasts[decision] for decision in decisions)}."
     )
 

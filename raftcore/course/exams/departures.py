@@ -146,8 +146,16 @@ class _Watcher:
         if isinstance(me, NodeState):
             position += len(me.events)  # The trace gets the events of a step only at its end.
             last_index = me.log.last_index
-        text = f"{describe_situation(server, name, arguments)} {decisions}"
+        situation = describe_situation(server, name, arguments)
+        text = f"{situation} The changed {self._describe_rule(name)} {decisions}"
         return Departure(at_ms, position, server, name, text, last_index)
+
+    def _describe_rule(self, name: str) -> str:
+        """The rule that decides a call, by its name if several are changed."""
+        if len(self._rules.custom) == 1:
+            return "rule"
+        suspects = [name, "is_quorum"] if name in QUORUM_USERS else [name]
+        return " or ".join(rule for rule in suspects if rule in self._rules.custom)
 
     def _compare(self, server: ServerId, name: str, arguments: tuple[Any, ...]) -> str:
         """What the changed rule and Raft's own would do in this call; "" if they do the same."""
@@ -167,7 +175,7 @@ class _Watcher:
             effects.append("returned")
         if not effects:
             return ""
-        return f"The changed rule {difference_text(arguments[-1], expected, actual, effects[0])}."
+        return f"{difference_text(arguments[-1], expected, actual, effects[0])}."
 
 
 def _place(departure: Departure, trace: Trace) -> Departure:

@@ -24,7 +24,7 @@ from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
 from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.reports.counterexample import Counterexample
-from raftcore.fuzz.reports.terms.chapter import fill
+from raftcore.fuzz.reports.terms.chapter import describe_logs, fill
 from raftcore.fuzz.reports.terms.facts import Note
 from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.fuzz.reports.terms.wording import describe_answer
@@ -136,7 +136,7 @@ def what_breaks(rules: Rules) -> Consequence:
         if counterexample is None:
             return Consequence("no harm found", "\n".join(_no_harm_lines(search)))
         cluster = counterexample.cluster()
-        text = "\n".join(_harm_lines(counterexample, cluster, rules, search.config))
+        text = "\n".join(_harm_lines(counterexample, cluster, rules))
     is_stuck = counterexample.violation.property == PROGRESS
     return Consequence("stuck" if is_stuck else "unsafe", text, cluster)
 
@@ -261,9 +261,7 @@ def _config_for(rules: Rules) -> Config:
 # ---- the answer in words
 
 
-def _harm_lines(
-    counterexample: Counterexample, cluster: Cluster, rules: Rules, config: Config
-) -> Iterator[str]:
+def _harm_lines(counterexample: Counterexample, cluster: Cluster, rules: Rules) -> Iterator[str]:
     violation = counterexample.violation
     setting = f"This run has {len(cluster.server_ids)} servers, which may time out at any time."
     if cluster.config.max_entries_per_message == 1:
@@ -285,11 +283,24 @@ def _harm_lines(
     yield f"\n{fill(setting)}"
     notes = _departure_notes(Departures(cluster.scenario, rules, end_ms), violation)
     yield from map(str, tell_terms(cluster.trace, end, inf, notes))
+    for name in _needless_changes(counterexample, rules):
+        yield fill(f"This run does the same harm without the change to {name}.")
     if is_stuck:
-        yield "The run goes on without another fault, and no write succeeds."
+        logs = describe_logs(cluster.trace.view_at(violation.at_ms))
+        yield fill(f"From here on, no fault occurs, and no write succeeds. In the end, {logs}.")
         yield ""
         yield fill(f"Nothing unsafe was found in {len(RUNS)} random runs, but that is not a proof.")
-        yield _describe_scope(config)
+
+
+def _needless_changes(counterexample: Counterexample, rules: Rules) -> Iterator[str]:
+    """Each of several changed rules in whose place Raft's own leads to the same harm."""
+    harm = counterexample.violation
+    for name in rules.custom:
+        functions = {other: getattr(rules, other) for other in rules.custom if other != name}
+        if functions:
+            rulebook = with_long_timeout(Rules(**functions))
+            if replay(counterexample.scenario, rulebook, harm.property, harm.at_ms):
+                yield name
 
 
 def _departure_notes(departures: Departures, harm: Violation) -> list[Note]:
@@ -298,12 +309,15 @@ def _departure_notes(departures: Departures, harm: Violation) -> list[Note]:
         return []
     first = departures.all[0]
     labels = dict.fromkeys(departures.first_of_each_rule(), "A later departure")
+    remark = ""
     if harm.property != PROGRESS:
         if decisive_departure := departures.decisive(harm):
             labels[decisive_departure] = "The departure that leads to the harm"
+            if decisive_departure != first:
+                remark = " (the decisive one comes later)"
     elif first.at_ms < harm.at_ms - WAIT_MS:
         labels[departures.all[-1]] = "A later departure"
-    labels[first] = "First departure from Raft"
+    labels[first] = f"First departure from Raft{remark}"
     return [
         Note(departure.position, f"{labels[departure]}: {departure.text}")
         for departure in sorted(labels, key=departures.all.index)

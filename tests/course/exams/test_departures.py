@@ -258,3 +258,16 @@ def test_a_correct_rule_never_departs(name: str):
     rules = Rules(**{name: same_rule})
     for seed in range(3):
         assert departures_in(random_run(rules, seed), rules) == []
+
+
+@pytest.mark.parametrize("name", ["vote", "old term", "quorum", "counting"])
+def test_a_departure_names_its_rule_if_several_are_changed(name: str):
+    cluster, _ = run_with_departures(name)
+    rules, _ = CASES[name]
+    [rule] = rules.custom
+
+    def same_heartbeat(me, follower):
+        RAFT.start_heartbeat(me, follower)
+
+    two_rules = Rules(start_heartbeat=same_heartbeat, **{rule: getattr(rules, rule)})
+    assert departures_in(cluster, two_rules)[0].text == Mentions(f"changed {rule} makes")

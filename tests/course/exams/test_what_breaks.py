@@ -178,9 +178,7 @@ def test_a_stale_read_is_found_although_another_rule_is_changed_too():
 def test_a_stuck_change_lets_no_write_succeed_in_a_connected_majority(name: str):
     answer = answer_for(name)
     assert answer.verdict == "stuck"
-    assert words_of(answer) == Mentions(
-        "no write … 5 s … First departure from Raft … not a proof … Not searched"
-    )
+    assert words_of(answer) == Mentions("no write … 5 s … First departure from Raft … not a proof")
     assert "pipelining" not in answer.text
     cluster = replay(name)
     running = [server.id for server in cluster.view.servers.values() if server.alive]

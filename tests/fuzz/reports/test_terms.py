@@ -173,7 +173,9 @@ def test_a_lost_election_names_who_refuses():
 def test_several_lost_elections_are_told_together():
     cluster = led_by("S3", {"S1": "1", "S2": "1", "S3": ""})
     elect(cluster, "S3")
-    assert text_of(cluster) == Mentions("S3 starts elections for terms 2 and 3 … none … own vote")
+    assert text_of(cluster) == Mentions(
+        "S3 starts elections for terms 2 and 3 … none … vote of another"
+    )
 
 
 def test_a_split_vote_is_told_with_the_most_votes_and_without_the_unchanged_logs():

@@ -2,6 +2,7 @@
 
 import re
 from bisect import bisect_right
+from contextlib import suppress
 from itertools import permutations, product
 from math import inf
 from random import Random
@@ -10,19 +11,21 @@ import pytest
 from helpers.recorded_runs import run_of
 from helpers.rule_changes import CHANGES
 from helpers.seeds import seeds
+from msgspec.structs import replace
 
-from raftcore import Cluster
-from raftcore.course.exams.harm_runs import STAGES, HarmRun
+from raftcore import Cluster, RuleError, Rules
+from raftcore.course.exams.harm_runs import STAGES, HarmRun, Stage
 from raftcore.course.exams.rule_changes import TEXTBOOK
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.reducer import reduce_trace
+from raftcore.fuzz.reports.terms.replication import holds
 from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.fuzz.reports.terms.wording import word
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.messages import AppendEntriesReply
+from raftcore.vocabulary.messages import AppendEntriesReply, RequestVoteReply
 from raftcore.vocabulary.reasons import Reason
 
 ENDINGS = {"election": "later term", "later term": "later term"}
@@ -275,3 +278,76 @@ def test_a_reply_predates_a_crash_exactly_if_its_sender_is_down():
                     assert fact.cause.predates_crash != servers[fact.cause.source].alive
                     outcomes.add(fact.cause.predates_crash)
     assert outcomes == {True, False}
+
+
+def confirm_the_whole_log(me, request):
+    reply = Rules().answer_append_entries(me, request)
+    return replace(reply, match_index=me.log.last_index) if reply.success else reply
+
+
+def delete_the_rest(me, request):
+    reply = Rules().answer_append_entries(me, request)
+    last_sent_index = request.prev_log_index + len(request.entries)
+    if reply.success and me.log.last_index > last_sent_index:
+        me.log.replace_from(last_sent_index + 1, [])
+    return reply
+
+
+def had_entry_when_confirming(trace, follower: str, index: int, term: int) -> bool:
+    for position, event in enumerate(trace):
+        if isinstance(event, ev.MessageSent) and event.source == follower:
+            log = trace.view_after(position).servers[follower].log
+            if confirmed_index(event.message) >= index and holds(log, index, term):
+                return True
+    return False
+
+
+@pytest.mark.parametrize(
+    "rule, size, run_seeds",
+    [(delete_the_rest, 3, range(12, 30)), (confirm_the_whole_log, 5, range(200, 216))],
+)
+def test_a_commit_tells_true_confirmations_from_false_ones(rule, size: int, run_seeds: range):
+    rulebook = Rulebook.of(Rules(answer_append_entries=rule))
+    faulty_count = 0
+    for seed in run_seeds:
+        run = HarmRun(seed, rulebook, Stage(1, size, "crashes"), TEXTBOOK)
+        with suppress(RuleError):
+            run.apply_faults()
+        trace = run.cluster.trace
+        for stretch in reduce_trace(trace, len(trace), has_details=True):
+            commit = stretch.facts[-1]
+            if not isinstance(commit, facts.Committed):
+                continue
+            leader = trace.view_after(stretch.end).servers[commit.server]
+            if leader.role != "leader":
+                continue
+            text = word(commit, size, has_details=True)
+            counted_names = set(re.findall(r"matchIndex for (S\d)", text))
+            if "although only" in text:
+                faulty_count += 1
+                assert len({leader.id, *commit.confirmers, *counted_names}) > size / 2, text
+            index = commit.indexes[-1]
+            for name in commit.confirmers if run.cluster.violations else ():
+                assert had_entry_when_confirming(trace, name, index, leader.log.term_at(index))
+    assert faulty_count
+
+
+def test_a_refusal_of_entries_names_their_sender(told: Told):
+    for stretch in told.stretches:
+        text = " ".join(word(fact, size=0, has_details=True) for fact in stretch.facts)
+        for fact in stretch.facts:
+            if isinstance(fact, facts.Missed) and fact.reason is Reason.STALE_TERM:
+                assert fact.leader in names_in(text)
+
+
+def test_a_vote_that_was_granted_is_never_denied_by_the_story(told: Told):
+    votes = {
+        (event.target, event.message.term)
+        for event in told.trace
+        if isinstance(event, ev.MessageSent) and isinstance(event.message, RequestVoteReply)
+        if event.message.vote_granted
+    }
+    for fact, _, _ in told.facts(facts.Lost):
+        text = word(fact, size=0, has_details=True)
+        if re.search("None gets (more than its own|the) vote", text):
+            assert not votes & {(loss.server, loss.term) for loss in fact.candidacies}

@@ -24,6 +24,7 @@ class Elections:
         self._undisturbed: dict[tuple[ServerId, Term], Candidacy] = {}
         """Those begun since the last fault or note. A later refusal would be told too early."""
         self._cast: dict[tuple[ServerId, Term], set[ServerId]] = defaultdict(set)
+        self._supported: set[tuple[ServerId, Term]] = set()
         self._received: dict[ServerId, list[RequestVoteReply]] = defaultdict(list)
         self._log_ends: dict[tuple[ServerId, ServerId], tuple[Term, int]] = {}
         """How each voter's log ended when it last voted for each candidate."""
@@ -34,6 +35,7 @@ class Elections:
         view = trace.view_after(end)
         wins = {(win.server, win.term) for win in self.wins.values()}
         for candidacy in self.candidacies.values():
+            candidacy.has_supporter = (candidacy.server, candidacy.term) in self._supported
             # After a crash that undoes its start, a server may stand again for the same term.
             if (candidacy.server, candidacy.term) in wins:
                 candidacy.outcome = "won"
@@ -64,6 +66,7 @@ class Elections:
                 self._cast[event.source, term].add(event.source)
             case ev.MessageSent(message=RequestVoteReply(vote_granted=True) as vote):
                 self._cast[vote.voter_id, vote.term].add(event.target)
+                self._supported.add((event.target, vote.term))
             case ev.MessageDelivered(message=RequestVoteReply(vote_granted=True) as vote):
                 self._received[event.target].append(vote)
             case ev.LinkChanged() | ev.Crashed() | ev.Restarted():
@@ -83,6 +86,10 @@ class Elections:
                 win.other_votes[voter] = rivals[0]
             elif view.reports_logs and self._log_ends.get((voter, name), (0, 0)) > winner.log.end:
                 win.better_logs.append(voter)
+            elif any(
+                rival.term == term and voter in rival.late_votes for rival in self.wins.values()
+            ):
+                win.reused_voters.append(voter)
         if winner.votes and not is_quorum(winner.configuration, {name, *voters}):
             win.lacks_majority = True
             senders = [vote.voter_id for vote in self._received[name]]

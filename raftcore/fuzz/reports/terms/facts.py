@@ -45,13 +45,17 @@ class CutOff(Struct):
 
 
 class Candidacy(Struct):
-    """An election, as it has turned out by the end of the story. `votes` includes its own."""
+    """An election, as it has turned out by the end of the story.
+
+    `votes` are those that it has counted, with its own. A vote of a supporter may not arrive.
+    """
 
     server: ServerId
     term: Term
     outcome: Literal["won", "lost", "open"] = "open"
     votes: int = 1
     refusers: list[ServerId] = []
+    has_supporter: bool = False
 
 
 class Lost(Struct):
@@ -69,6 +73,8 @@ class Won(Struct):
     better_logs: list[ServerId] = []
     lacks_majority: bool = False
     repeaters: Names = ()
+    reused_voters: list[ServerId] = []
+    """They have voted once in this term, but a rival has won it with their late votes."""
 
 
 class SteppedDown(Struct):
@@ -128,6 +134,14 @@ class Missed(Struct):
     """Whether the stretch is about no other entries."""
 
 
+class Miscount(Struct):
+    """A matchIndex that is too high. `had_entry` tells of the moment of the reply, if known."""
+
+    follower: ServerId
+    match_index: Index
+    had_entry: bool | None
+
+
 class Committed(Struct):
     """A server is the first to commit these entries.
 
@@ -136,6 +150,8 @@ class Committed(Struct):
         down: The confirmers that have crashed since.
         replaced: A departure: the new entry, and the one that was committed at its index.
         only_holders: A departure: the servers that have the last entry, if they are too few.
+        scarce_indexes: The entries that only those servers have.
+        miscounts: A departure: the followers that the leader wrongly counts for its majority.
         earlier_term: A departure: the last entry's term, if it is older than the leader's.
         lacks_majority: A departure: too few have confirmed it.
     """
@@ -148,6 +164,8 @@ class Committed(Struct):
     down: Names = ()
     replaced: tuple[Entry, Entry] | None = None
     only_holders: Names = ()
+    scarce_indexes: Sequence[Index] = ()
+    miscounts: Sequence[Miscount] = ()
     earlier_term: Term = 0
     lacks_majority: bool = False
 
@@ -160,6 +178,8 @@ class Deleted(Struct):
     cause: Cause | None
     lost: Sequence[Index]
     commit_index: Index
+    is_unconfirmed: bool
+    """Whether the cause is a heartbeat that stops short of entries whose reply is awaited."""
 
 
 class WronglyAppended(Struct):
@@ -183,7 +203,7 @@ class Installed(Struct):
 class Answered(Struct):
     answer: Completed
     server: ServerId | None
-    predates_crash: bool
+    sent_before: Literal["its crash", "the partition"] | None
 
 
 class Note(Struct):

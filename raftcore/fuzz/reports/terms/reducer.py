@@ -4,7 +4,7 @@ Faults, changes of leader, departures from Raft and answers to clients are state
 Between two of them, all that one leader does is one stretch, and so are all candidacies.
 """
 
-from collections import Counter, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Sequence
 from typing import Literal
 
@@ -12,6 +12,7 @@ from raftcore.fuzz.reports.story import action_texts
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.elections import Elections
 from raftcore.fuzz.reports.terms.replication import Obstacles, Replication, holds, judge_commit
+from raftcore.trace.log_view import LogView
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
@@ -26,7 +27,13 @@ from raftcore.vocabulary.actions import (
     TimeOut,
 )
 from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, Index, ServerId, Term
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientRequest, Entry
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    Entry,
+)
 from raftcore.vocabulary.reasons import Reason
 
 LOG_EVENTS = {
@@ -82,6 +89,13 @@ class _Reducer:
         self._unhandled_by: Address | None = None
         """The target of `_delivery`, until it has done something."""
         self._latest_ids: dict[tuple[Address, Address], int] = {}
+        self._term_sources: dict[tuple[Address, Term], set[Address]] = defaultdict(set)
+        """Who has sent each server a message with each term."""
+        self._reply_logs: dict[int, LogView] = {}
+        """The log of the sender of each confirmation, by the id of the message."""
+        self._confirmed_logs: dict[ServerId, dict[ServerId, LogView | None]] = defaultdict(dict)
+        self._answer_positions: dict[int, int] = {}
+        self._cut_positions: dict[ServerId | None, int] = {}
         self._acted_ms: float | None = None
 
     @property
@@ -108,7 +122,18 @@ class _Reducer:
                 self._take_role(event)
             case ev.MessageSent(message=ClientRequest() as request, copy_of=0):
                 self._send_counts[event.source, request.sequence_num] += 1
+            case ev.MessageSent(message=ClientReply()):
+                self._answer_positions[event.id] = self.position
+            case ev.MessageSent(message=AppendEntriesReply(success=True)):
+                sender = self._view.servers[event.source]
+                if not sender.node:  # Another Raft may report its log only after it has replied.
+                    self._reply_logs[event.id] = sender.log
+            case ev.ProgressChanged():
+                self._note_progress(event)
             case ev.MessageDelivered():
+                self._term_sources[event.target, getattr(event.message, "term", 0)].add(
+                    event.source
+                )
                 self._delivery = event
                 self._unhandled_by = event.target
                 link = event.source, event.target
@@ -116,10 +141,7 @@ class _Reducer:
             case ev.MessageDropped():
                 self._note_failure(event.source, event.target, event.message, event.reason)
             case ev.Completed() if self._has_details and event.ok is not None:
-                route = self._trace.view_after(self.position + 1).routes.get(event.client)
-                name = route.answered_by if route else None
-                is_down = name is not None and not self._view.servers[name].alive
-                self.state(facts.Answered(event, name, is_down))
+                self.state(self._answer(event))
             case ev.ServerEvent() if type(event) in LOG_EVENTS and self._view.reports_logs:
                 self._take_log_event(event)
 
@@ -155,7 +177,10 @@ class _Reducer:
         if isinstance(action, Heal | Partition | Isolate):
             next_events = self._trace[self.position + 1 : self.position + 2]
             if any(type(event) is ev.LinkChanged for event in next_events):
-                self.state(_network_change(self._view, action, text))
+                change = _network_change(self._view, action, text)
+                if isinstance(change, facts.CutOff) and change.is_partition:
+                    self._cut_positions |= dict.fromkeys(change.servers, self.position)
+                self.state(change)
             return
         match action, self.stretches[-1].facts if self.stretches else []:
             case Restart(server=name), [facts.Acted(action=Crash() as crash)] if (
@@ -196,6 +221,9 @@ class _Reducer:
     def _step_down(self, leader: ServerView, event: ev.RoleChanged) -> facts.SteppedDown:
         delivery = self._delivery_behind(event)
         fact = facts.SteppedDown(leader.id, event.term, delivery.source if delivery else None)
+        sources = self._term_sources[leader.id, event.term]
+        if not delivery and len(sources) == 1:
+            [fact.source] = sources
         is_voter = leader.id in leader.configuration.all_voters
         if event.term > leader.current_term:
             tells_start = self._withdraw_start_of_win(fact.source, event.term)
@@ -214,6 +242,26 @@ class _Reducer:
             self._unhandled_by = None
             if isinstance(event, ev.Synced):
                 self._delivery = None
+
+    def _answer(self, event: ev.Completed) -> facts.Answered:
+        route = self._trace.view_after(self.position + 1).routes.get(event.client)
+        name = route.answered_by if route else None
+        if name and not self._view.servers[name].alive:
+            return facts.Answered(event, name, "its crash")
+        sent_position = self.position
+        if self._delivery and self._delivery.target == event.client:
+            sent_position = self._answer_positions.get(self._delivery.id, sent_position)
+        predates_cut = sent_position < self._cut_positions.get(name, 0)
+        return facts.Answered(event, name, "the partition" if predates_cut else None)
+
+    def _note_progress(self, event: ev.ProgressChanged) -> None:
+        progress = self._view.servers[event.server].progress.get(event.follower)
+        if not progress or progress.match_index != event.match_index:
+            delivery = self._delivery_behind(event)
+            log = None
+            if delivery and delivery.source == event.follower:
+                log = self._reply_logs.get(delivery.id)
+            self._confirmed_logs[event.server][event.follower] = log
 
     def _note_failure(
         self, source: Address, target: Address, message: object, reason: Reason
@@ -260,7 +308,13 @@ class _Reducer:
                     self._note_failure(cause.source, server.id, cause.message, event.reason)
             case ev.AppendRefused() if self._has_details:
                 if self._last_changes.get(server.id, 0) < self.position:
-                    self._replication_of(event.leader).dropped[server.id] = Reason.REFUSED
+                    cause = self._cause_of(event)
+                    request = cause.message if cause else None
+                    is_gap = isinstance(request, AppendEntries) and not holds(
+                        server.log, request.prev_log_index, request.prev_log_term
+                    )
+                    reason = Reason.LOG_GAP if is_gap else Reason.REFUSED
+                    self._replication_of(event.leader).dropped[server.id] = reason
             case ev.SnapshotInstalled():
                 self.state(facts.Installed(server.id, event.last_included_index, server.leader))
             case ev.LogTruncated():
@@ -310,7 +364,12 @@ class _Reducer:
         lost = [index for index in indexes if self._committed.get(index) == log[index]]
         cause = self._cause_of(event)
         if not cause or cause.is_late or not _must_delete(server, indexes[0], cause.message):
-            self.state(facts.Deleted(server.id, indexes, cause, lost, server.commit_index))
+            is_unconfirmed = cause is not None and _awaits_reply(
+                self._view, cause, server, indexes[0]
+            )
+            self.state(
+                facts.Deleted(server.id, indexes, cause, lost, server.commit_index, is_unconfirmed)
+            )
             return
         if self._replications.keys() - {cause.source}:
             self.end_stretches()
@@ -327,7 +386,8 @@ class _Reducer:
         news = {index: entry for index, entry in entries if self._committed.get(index) != entry}
         if not news:
             return
-        commit = judge_commit(self._view, server.id, news, self._cause_of(event))
+        confirmed_logs = self._confirmed_logs[server.id]
+        commit = judge_commit(self._view, server.id, news, self._cause_of(event), confirmed_logs)
         if rivals := news.keys() & self._committed.keys():
             commit.replaced = news[min(rivals)], self._committed[min(rivals)]
         self._committed.update(news)
@@ -367,6 +427,19 @@ def _network_change(view: ClusterView, action: Action, text: str) -> facts.Fact:
     reconnected = [name for name in was_cut_off if name not in minority]
     down = [name for name in down if name in minority]
     return facts.CutOff(minority, down, True, bool(restored), reconnected)
+
+
+def _awaits_reply(
+    view: ClusterView, cause: facts.Cause, follower: ServerView, index: Index
+) -> bool:
+    """Whether a heartbeat ends before an entry that the leader has copied without moving on."""
+    request = cause.message
+    if not isinstance(request, AppendEntries) or request.entries or cause.is_late:
+        return False
+    progress = view.servers[cause.source].progress.get(follower.id)
+    if not progress or follower.log.term_at(index) != request.term:
+        return False
+    return progress.next_index == index == request.prev_log_index + 1
 
 
 def _must_delete(follower: ServerView, index: Index, message: object) -> bool:

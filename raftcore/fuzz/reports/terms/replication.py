@@ -73,7 +73,7 @@ class Replication:
             }
             if not reason or name == self.leader or (self.leader, name, reason) in told:
                 continue
-            if missing_indexes[name] or reason is Reason.REFUSED:
+            if missing_indexes[name] or reason in (Reason.REFUSED, Reason.LOG_GAP):
                 names_by_reason[reason].append(name)
                 told.add((self.leader, name, reason))
         for reason, names in names_by_reason.items():
@@ -93,30 +93,56 @@ def _standing(view: ClusterView, name: ServerId) -> facts.Standing:
 
 
 def judge_commit(
-    view: ClusterView, name: ServerId, entries: Mapping[Index, Entry], cause: facts.Cause | None
+    view: ClusterView,
+    name: ServerId,
+    entries: Mapping[Index, Entry],
+    cause: facts.Cause | None,
+    confirmed_logs: Mapping[ServerId, LogView | None],
 ) -> facts.Committed:
-    """Find the majority behind a commit. `view` is from just before it."""
+    """Find the majority behind a commit. `view` is from just before it.
+
+    `confirmed_logs` has each follower's log when it sent the reply that set its matchIndex.
+    """
     server = view.servers[name]
     configuration = server.configuration
     commit = facts.Committed(name, list(entries), configuration, cause)
     index = max(entries)
     term = entries[index].term
-    holders = [other.id for other in view.servers.values() if holds(other.log, index, term)]
+    holders = _holders(view, index, term)
     if not is_quorum(configuration, holders):
         commit.only_holders = holders
+        commit.scarce_indexes = [
+            other
+            for other, entry in entries.items()
+            if _holders(view, other, entry.term) == holders
+        ]
     if server.role is not LEADER:
         return commit
     if term < server.current_term:
         commit.earlier_term = term
     matched = {peer for peer, progress in server.progress.items() if progress.match_index >= index}
     matched &= set(configuration.all_voters) - {name}
-    confirmers = [holder for holder in holders if holder in matched]
+    confirmers = []
+    miscounts = []
+    for peer in sorted_naturally(matched & view.servers.keys()):
+        log = confirmed_logs.get(peer)
+        had_entry = None if log is None else holds(log, index, term)
+        if peer in holders and had_entry is not False:
+            confirmers.append(peer)
+        else:
+            miscounts.append(facts.Miscount(peer, server.progress[peer].match_index, had_entry))
     has_majority = is_quorum(configuration, {name, *confirmers})
     if has_majority or not server.node:  # Another Raft may not report each matchIndex.
         commit.confirmers = confirmers
         commit.down = [peer for peer in confirmers if not view.servers[peer].alive]
         commit.lacks_majority = not has_majority
+    if commit.lacks_majority:
+        commit.miscounts = miscounts
     return commit
+
+
+def _holders(view: ClusterView, index: Index, term: Term) -> list[ServerId]:
+    return [server.id for server in view.servers.values() if holds(server.log, index, term)]
 
 
 def holds(log: LogView, index: Index, term: Term) -> bool:

@@ -64,7 +64,7 @@ def word(fact: facts.Fact, size: int, has_details: bool) -> str:
             source = fact.source or "another server"
             text = STEP_DOWNS[fact.reason].format(server=fact.server, term=fact.term, source=source)
         case facts.Answered(server=name, answer=answer):
-            moment = ", in a reply sent before its crash," if fact.predates_crash else ""
+            moment = f", in a reply sent before {fact.sent_before}," if fact.sent_before else ""
             opening = f"{name} tells {answer.client}" if name else f"{answer.client} is told"
             text = f"{opening}{moment} that {describe_answer(answer)}"
         case _:
@@ -87,6 +87,9 @@ def _log_fact(fact: facts.LogChange | facts.Missed, size: int, has_details: bool
             text += _remark_on_loss(fact.lost, fact.indexes)
             if fact.lost and fact.commit_index < fact.lost[0]:
                 text += f". Its own commit index is only {fact.commit_index}"
+            if fact.cause and fact.is_unconfirmed:
+                text += f". The heartbeat has prevLogIndex {fact.indexes[0] - 1}, since "
+                text += f"{fact.cause.source} still awaits the reply for entry {fact.indexes[0]}"
         case facts.WronglyAppended():
             text = _wrongly_appended(fact)
         case facts.Installed():
@@ -126,11 +129,14 @@ def _lost(fact: facts.Lost) -> str:
         return text
     verb = "wins" if len(names) == 1 else "win"
     text = f"{with_verb(names, 'starts', 'start')} elections for {period}, but {verb} none of them"
-    if any(loss.refusers for loss in losses):
-        most_votes = max(loss.votes for loss in losses)
-        votes = "its own vote" if most_votes == 1 else f"{most_votes} votes"
-        text += f". None gets more than {votes}"
-    return text
+    if not any(loss.refusers for loss in losses):
+        return text
+    if not any(loss.has_supporter for loss in losses):
+        return f"{text}. None gets the vote of another server"
+    most_votes = max(loss.votes for loss in losses)
+    if most_votes == 1:
+        return f"{text}. None counts the vote of another server in time"
+    return f"{text}. None gets more than {most_votes} votes"
 
 
 def _won(win: facts.Won) -> str:
@@ -145,6 +151,8 @@ def _won(win: facts.Won) -> str:
         text += f", although {join_with_and(flaws)}"
     if win.repeaters:
         text += f". The vote of {join_with_and(win.repeaters)} has arrived more than once"
+    if win.reused_voters:
+        text += f". {with_verb(win.reused_voters, 'has', 'have')} voted only once in this term"
     return text
 
 
@@ -200,9 +208,13 @@ def _missed(fact: facts.Missed, size: int) -> str:
             return f"{with_verb(names, 'is down, and misses', 'are down, and miss')} {entries}"
         case Reason.STALE_TERM:
             verbs = "is in a later term, and refuses", "are in a later term, and refuse"
-            return f"{with_verb(names, *verbs)} {entries}"
-        case Reason.REFUSED:
-            return f"{with_verb(names, 'refuses', 'refuse')} an AppendEntries from {fact.leader}"
+            sender = "" if fact.is_topic else f" from {fact.leader}"
+            return f"{with_verb(names, *verbs)} {entries}{sender}"
+        case Reason.REFUSED | Reason.LOG_GAP:
+            text = f"{with_verb(names, 'refuses', 'refuse')} an AppendEntries from {fact.leader}"
+            if fact.reason is Reason.LOG_GAP:
+                text += ", for lack of the entry at its prevLogIndex"
+            return text
         case Reason.LINK_CUT:
             cause = "the partition" if fact.is_partitioned else "a cut link"
         case Reason.SENDER_DOWN:
@@ -213,18 +225,25 @@ def _missed(fact: facts.Missed, size: int) -> str:
 
 
 def _committed(commit: facts.Committed) -> str:
-    text = _with_cause(commit.cause, commit.server, "commit", commit.indexes)
+    cause = commit.cause
+    if cause and commit.miscounts and not (cause.is_late or cause.is_stale):
+        cause = None  # The reply is told with the matchIndex that it has set.
+    text = _with_cause(cause, commit.server, "commit", commit.indexes)
     if commit.confirmers:
         confirmers = with_verb(commit.confirmers, "has", "have")
         text = f"{confirmers} confirmed {_range(commit.indexes)}, so {commit.server} commits "
         text += f"{_pronoun(commit.indexes)} ({_share(commit)})"
     subject = "it" if len(commit.indexes) == 1 else f"entry {commit.indexes[-1]}"
     if commit.only_holders:
+        is_all = commit.scarce_indexes == commit.indexes
+        subject = _pronoun(commit.indexes) if is_all else _range(commit.scarce_indexes)
         text += f", although only {with_verb(commit.only_holders, 'has', 'have')} {subject}"
     elif commit.lacks_majority:
         text += f", although no majority has confirmed {subject}"
     elif commit.earlier_term:
         text += f", although {subject} is from the earlier term {commit.earlier_term}"
+    for miscount in commit.miscounts:
+        text += f". {commit.server} {_miscount(miscount, commit.indexes[-1])}"
     if commit.replaced:
         entry, rival = commit.replaced
         text += f". That puts {_command(entry)} of term {entry.term} in place of the committed "
@@ -232,6 +251,15 @@ def _committed(commit: facts.Committed) -> str:
     if commit.down:
         text += f". {join_with_and(commit.down)} had replied before crashing"
     return text
+
+
+def _miscount(miscount: facts.Miscount, index: Index) -> str:
+    name = miscount.follower
+    text = f"counts {name}, since its matchIndex for {name} is {miscount.match_index}"
+    if miscount.had_entry is None:
+        return text
+    moment = "before it lost" if miscount.had_entry else "when it did not have"
+    return f"{text}, from a reply that {name} sent {moment} the leader's entry {index}"
 
 
 def _share(commit: facts.Committed) -> str:

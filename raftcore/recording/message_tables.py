@@ -26,7 +26,14 @@ from raftcore.recording.table_schemas import (
     to_frame,
 )
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Message, Opaque
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    Message,
+    Opaque,
+)
 
 
 def events_frame(rows: EventRows) -> pd.DataFrame:
@@ -91,6 +98,7 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     is_append = is_kind(rows, sent_positions, AppendEntries)
     columns["prev_log_index"] = NullableIntegers(rows.numbers("index")[sent_positions], is_append)
     columns["answer"] = _append_answers(rows, sent_positions)
+    columns["sequence_num"] = _sequence_nums(rows, sent_positions)
     return to_frame(MESSAGES, columns | _opaque_columns(rows, sent_positions))
 
 
@@ -107,6 +115,16 @@ def _append_answers(rows: EventRows, sent_positions: Array) -> CategoryValues:
     codes = np.full(len(sent_positions), -1, dtype=np.int8)
     codes[is_reply] = [event.message.success for event in events]
     return CategoryValues(codes, APPEND_ANSWERS)
+
+
+def _sequence_nums(rows: EventRows, sent_positions: Array) -> NullableIntegers:
+    """The command of each message from or to a client. No stored column says this."""
+    is_request = is_kind(rows, sent_positions, ClientRequest)
+    has_number = is_request | is_kind(rows, sent_positions, ClientReply)
+    events = rows.events_at(ev.MessageSent, sent_positions[has_number])
+    numbers = np.zeros(len(sent_positions), dtype=np.int64)
+    numbers[has_number] = [event.message.sequence_num for event in events]
+    return NullableIntegers(numbers, has_number)
 
 
 def _opaque_columns(rows: EventRows, sent_positions: Array) -> dict[str, CategoryValues]:

@@ -9,7 +9,7 @@ from helpers.opaque_raft import OpaqueRaft
 from helpers.seeds import seeds
 from solutions.plain_raft import PlainRaft
 
-from raftcore import Cluster, Recording
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Recording
 
 KEPT_RECORDINGS = sorted(Path(__file__).parents[1].glob("cluster/written_by_*/*.parquet"))
 
@@ -48,6 +48,49 @@ def test_an_attempt_that_a_crash_destroyed_is_not_the_answered_one():
     last = cluster.recording.operations.iloc[-1]
     assert last["answer_ms"] < 100
     assert last["outage_ms"] > 1_000
+
+
+@pytest.mark.parametrize("config", [Config(), FIGURE_2, PRODUCTION])
+@pytest.mark.parametrize("fault", ["crash", "pause", "partition"])
+def test_a_wait_for_a_majority_is_outage_whether_or_not_the_leader_stays(config, fault):
+    cluster = Cluster(size=3, seed=1, config=config, reads="stale")
+    cluster.client("C1").set("city", "Oslo")
+    leader, followers = cluster.leader, cluster.followers
+    for follower in followers:
+        if fault == "partition":
+            cluster.isolate(follower)
+        else:
+            getattr(cluster, fault)(follower)
+    cluster.submit("SET city Rome", client="C1")
+    cluster.run_for(1_000)
+    cluster.submit("GET city", client="C2", through=leader)
+    cluster.run_for(1_000)
+    if fault == "partition":
+        cluster.heal()
+    else:
+        {"crash": cluster.restart, "pause": cluster.resume}[fault](*followers)
+    cluster.run_for(2_000)
+    _, write, read = cluster.recording.operations.itertuples()
+    assert write.outage_ms > 1_900
+    assert write.answer_ms < 200
+    assert read.outage_ms == 0
+    assert read.answer_ms > 0
+    check_latency_parts(cluster.recording)
+
+
+def test_each_message_of_a_client_names_its_command(tmp_path: Path):
+    cluster = Cluster(size=3, seed=1, loss=0.1, client_sessions=False)
+    cluster.start_workload(rate=50)
+    cluster.run_for(1_500)
+    cluster.recording.save(tmp_path / "run.parquet")
+    for run in (cluster.recording, Recording.load(tmp_path / "run.parquet")):
+        messages = run.messages
+        is_of_client = messages["kind"].isin(["ClientRequest", "ClientReply"])
+        assert messages["sequence_num"].notna().equals(is_of_client)
+        requests = messages.query("kind == 'ClientRequest'")
+        counts = requests.groupby(["source", "sequence_num"], observed=True).size()
+        for command in run.operations.dropna(subset="latency_ms").itertuples():
+            assert counts[command.client, command.sequence_num] == command.attempts
 
 
 @pytest.mark.parametrize("node", [PlainRaft, OpaqueRaft])

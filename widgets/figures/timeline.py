@@ -1,17 +1,19 @@
 """The timeline of a whole run as a plotly figure, made of the same shapes as the lab's.
 
 views/timeline/drawing.py lays out bars and points in horizontal lanes, such as one per server.
-Each has a `look`, which names its style. Below the lanes, this module adds a panel for the commit
-indexes and one for the clients' waiting times.
+Each has a `look`, which names its style. Below the lanes, this module adds a lane for outages, a
+panel for the commit indexes and one for the clients' waiting times.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
 from math import inf
 
 import numpy as np
+import pandas as pd
 import plotly.graph_objects as go
 from msgspec.structs import replace
 
+from raftcore.recording import Recording
 from raftcore.trace.run import Run
 from raftcore.vocabulary.basic_types import Term
 from raftcore.vocabulary.public import public_function
@@ -39,10 +41,19 @@ from widgets.figures.panels import pale
 from widgets.palette import term_colour, term_tint
 from widgets.size_limit import require_drawable
 from widgets.text.labels import commit_title
-from widgets.view_data.series import OperationSpan, Step, TimelineSeries, series_of
+from widgets.view_data.series import FULL_BANDS, OperationSpan, Step, TimelineSeries, series_of
 from widgets.views.commit_plot.commit_lanes import commit_lanes, leader_lines
 from widgets.views.commit_plot.plot_labels import labels_px
-from widgets.views.timeline.drawing import CLIENTS, LOOKS, Bar, Point, draw, operation_title
+from widgets.views.timeline.drawing import (
+    CLIENTS,
+    LANE,
+    LOOKS,
+    Bar,
+    Point,
+    draw,
+    operation_title,
+    period,
+)
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}
 MARKERS = {
@@ -65,7 +76,10 @@ CHARACTER_SHARE = 0.012
 
 @public_function
 def timeline(run: Run) -> Figure:
-    """Plot roles and terms, faults, commit indexes and clients' waiting times over a whole run.
+    """Plot roles and terms, faults, outages, commit indexes and clients' waits over a whole run.
+
+    A pale band over the whole height is a fault of the network, a clock or a disk. The lane
+    "outage" shows when no command could be committed: the 1,000 longest rows of `outages`.
 
     Times are simulated milliseconds. The figure has at most 1,000 bands per server, and begins with
     the first that is kept. It is thinned out to 2,000 steps per commit index and 1,000 operations,
@@ -86,11 +100,17 @@ def timeline(run: Run) -> Figure:
     # A panel replaces the lab's lane for clients, which is not tall enough for a busy run.
     lanes_end = drawing.height - CLIENTS
     lanes = [(name, middle) for name, middle in drawing.lanes if middle < lanes_end]
+    outage_traces = []
+    recording = getattr(run, "recording", run)
+    if isinstance(recording, Recording):  # a path through the model has no clock
+        middle = lanes_end + LANE / 2
+        lanes.append(("outage", middle))
+        outage_traces.append(outage_trace(recording.outages, middle, end_ms))
     names, middles = zip(*lanes, strict=True)
     panel_titles = [commit_title(series.has_commit_indexes).lower()]
     if operations:
         panel_titles.append("client's wait, ms")
-    height_px = STRETCH * lanes_end + len(panel_titles) * (GAP_PX + PANEL_PX)
+    height_px = STRETCH * (lanes_end + LANE) + len(panel_titles) * (GAP_PX + PANEL_PX)
     # The main y axis has the drawing's units, of STRETCH pixels each. It spans the panels too, so
     # that the bands of faults continue behind them.
     axis_end = height_px / STRETCH
@@ -105,6 +125,8 @@ def timeline(run: Run) -> Figure:
             point_trace(point for point in drawing.points if point.y < lanes_end),
             *commit_traces(series, end_ms, run.view.leader),
             *wait_traces(operations, end_ms),
+            *outage_traces,
+            *fault_legend(bars),
             # These come last, so that their number does not move the other traces in `data`.
             *leadership_traces(series, end_ms),
         ],
@@ -187,6 +209,37 @@ def bar_trace(bars: Sequence[Bar], end_ms: float) -> go.Bar:
         showlegend=False,
         **BAR_LABEL | {"hoverinfo": hovers},
     )
+
+
+def outage_trace(outages: pd.DataFrame, middle: float, end_ms: float) -> go.Bar:
+    """A bar for each outage, in the lane with this middle."""
+    outages = outages.nlargest(FULL_BANDS, "duration_ms").sort_index()
+    periods = map(period, outages["from_ms"], outages["to_ms"].fillna(inf))
+    return go.Bar(
+        name="outage: nothing can be committed",
+        orientation="h",
+        base=outages["from_ms"].to_numpy(),
+        x=np.maximum(outages["duration_ms"].to_numpy(), end_ms / 2_000),
+        y=np.full(len(outages), middle),
+        width=LANE / 2,
+        marker={"color": RED, "line": {"width": 0}},
+        hoverinfo="text",
+        hovertext=[
+            f"outage · cause: {cause}<br>{times}"
+            for cause, times in zip(outages["cause"], periods, strict=True)
+        ],
+    )
+
+
+def fault_legend(bars: Sequence[Bar]) -> Iterator[go.Bar]:
+    """The legend's entry for the bands of faults, which share their trace with other bars."""
+    if any(bar.look == "fault" for bar in bars):
+        yield go.Bar(
+            name="network, clock or disk fault",
+            orientation="h",
+            x=[None],
+            marker={"color": pale(RED, 0.15)},
+        )
 
 
 def label_of(bar: Bar, is_wide: bool) -> str:

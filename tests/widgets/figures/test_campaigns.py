@@ -215,6 +215,7 @@ def test_a_distribution_steps_to_the_share_of_runs_at_measured_values(values):
 
 def test_a_figure_says_how_many_runs_have_no_value():
     table = pd.DataFrame({"round_trip_ms": [200, 280, 400], "latency_ms": [410.0, None, None]})
+    table["failure"] = None
     for figure in (
         sweep(table, x="round_trip_ms", y="latency_ms"),
         distributions(table, x="latency_ms", by="round_trip_ms"),

@@ -206,6 +206,24 @@ def test_the_timeline_has_a_legend_for_its_markers():
     assert trace(figure, "answered").showlegend is not False
 
 
+def test_the_timeline_marks_each_outage_and_explains_its_bands():
+    cluster = Cluster(size=3, seed=1)
+    cluster.run_for(1_000)
+    assert not any("fault" in (drawn.name or "") for drawn in timeline(cluster).data)
+    cluster.isolate(cluster.leader)
+    cluster.run_for(1_000)
+    cluster.crash(*cluster.server_ids)
+    cluster.run_for(500)
+    outages = cluster.recording.outages
+    assert len(outages) == 3
+    for run in (cluster, cluster.recording):
+        legend = [drawn for drawn in timeline(run).data if drawn.showlegend is not False]
+        (bars,) = (drawn for drawn in legend if "outage" in drawn.name)
+        assert list(bars.base) == list(outages["from_ms"])
+        assert list(bars.x) == list(outages["duration_ms"])
+        assert any("network" in drawn.name for drawn in legend)
+
+
 def test_the_timeline_marks_crashes_and_names_faults():
     figure = timeline(recorded())
     points = trace(figure, "points")

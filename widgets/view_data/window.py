@@ -84,7 +84,7 @@ def series_from(
             series.track_periods(event)
     for (source, target), link in sorted(view.links.items()):
         series.track_periods(LinkChanged(at_ms, source, target, link))
-    for operation in view.waiting:
+    for operation in view.waiting[: retention.bands]:
         span = OperationSpan(operation.invoked_at_ms, inf, operation.client, operation.command)
         series.pending[operation.client, operation.sequence_num] = span
     begin_memberships(series, view, at_ms)

@@ -4,6 +4,7 @@ Each server and client has a lane.
 """
 
 from collections.abc import Iterable
+from itertools import islice
 from typing import NamedTuple, cast
 
 from msgspec import Struct
@@ -92,7 +93,8 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
     view = trace.view_after(start)
     hidden_types = hidden_events(view)
     # Maps each message's id to the position and the event of its sending.
-    sends = {number: (BEFORE, event) for number, event in view.messages.items()}
+    in_flight = islice(view.messages.items(), MAX_MESSAGES)
+    sends = {number: (BEFORE, event) for number, event in in_flight}
     ends: dict[int, MessageEnd] = {}
     points: list[EventPoint] = []
     for position, event in enumerate(trace[start:end], start):
@@ -101,6 +103,8 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
                 break
             sends[event.id] = (position, event)
         elif type(event) is MessageRescheduled:
+            if event.id not in sends:
+                continue
             # A message that is held or delayed beyond the window ends at the window's edge.
             sent_at, send_event = sends[event.id]
             deliver_at_ms = min(event.deliver_at_ms, to_ms)

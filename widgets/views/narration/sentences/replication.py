@@ -28,6 +28,9 @@ from widgets.text.commands import command_text
 from widgets.text.quorums import Quorum, quorums, tally
 from widgets.views.narration.sentences.moment import EventContext, Narration
 
+MAX_NAMED = 3
+"""A sentence names at most this many clients. If there are more, it counts them."""
+
 
 def committed(event: events.Committed, context: EventContext) -> Narration | None:
     """A leader has committed entries by counting replicas, or a follower has learned of it."""
@@ -75,7 +78,8 @@ def _leader_commit_text(event: events.Committed, leader: ServerView, context: Ev
     first_index = leader.commit_index + 1
     last_index = event.index
     clients = _answered_clients(name, context)
-    answers = [f"answers {join_with_and(clients)}"] if clients else []
+    names = join_with_and(clients) if len(clients) <= MAX_NAMED else f"{len(clients)} clients"
+    answers = [f"answers {names}"] if clients else []
     entries = entries_text(first_index, last_index)
     pronoun = "it" if first_index == last_index else "them"
     repeats = context.moment.repeats(name, first_index, last_index)

@@ -13,7 +13,7 @@ from typing import TypeAlias
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore._support.reprs import short_repr, shortened
+from raftcore._support.reprs import short_repr
 from raftcore._support.source_lines import is_user_code, line_of, user_frame
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.cluster.cluster import Cluster
@@ -30,6 +30,9 @@ SEED = "seed"
 FAILURE = "failure"
 SCENARIO = "scenario"
 OWN_COLUMNS = SEED, FAILURE, SCENARIO
+
+MAX_FAILURE_LENGTH = 1_000
+"""How many characters of an exception's message a row keeps."""
 
 
 class Job(Struct, frozen=True):
@@ -148,7 +151,7 @@ def _describe(error: Exception) -> str:
     """The exception, and the line of the user's code that it came from, if there is one."""
     if isinstance(error, RuleError):
         return str(error)
-    text = shortened(error)
+    text = short_repr(error, MAX_FAILURE_LENGTH, str)
     assert error.__traceback__
     frame = user_frame(error.__traceback__)
     file = frame.tb_frame.f_code.co_filename

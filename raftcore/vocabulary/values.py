@@ -174,9 +174,12 @@ def _of_type(kind: type, items: list[Any], types: set[type]) -> list[Any]:
     return items if len(types) == 1 else [item for item in items if type(item) is kind]
 
 
-def _convert_value(value: object, depth: int = 0) -> object:
-    """Convert a value and all its items to the types of JSON. Raises CommandError."""
-    if depth > MAX_DEPTH:
+def _convert_value(value: object, path: tuple[object, ...] = ()) -> object:
+    """Convert a value and all its items to the types of JSON. Raises CommandError.
+
+    `path` has the keys and indexes that lead to this part of the user's value.
+    """
+    if len(path) > MAX_DEPTH:
         raise CommandError(f"a value contains itself, or is nested more than {MAX_DEPTH} deep")
     if type(value) is str:
         return value
@@ -188,22 +191,31 @@ def _convert_value(value: object, depth: int = 0) -> object:
         return value
     if type(value) is float:
         if not isfinite(value):
-            raise CommandError(f"the number {value} can't be stored; use a finite number or None")
+            raise CommandError(
+                f"the number {value}{_place(path)} can't be stored; use a finite number or None"
+            )
         return value
     if type(value) is list or type(value) is ReadOnlyList:
-        return [_convert_value(item, depth + 1) for item in value]
+        return [_convert_value(item, (*path, index)) for index, item in enumerate(value)]
     if type(value) is dict or type(value) is ReadOnlyDict:
-        return {text_key(key): _convert_value(item, depth + 1) for key, item in value.items()}
+        return {text_key(key): _convert_value(item, (*path, key)) for key, item in value.items()}
     if type(value).__module__ == "numpy":
         if isinstance(value, str):
             return str(value)
         for convert in (as_bool, as_int, as_float):
             scalar = convert(value)
             if scalar is not None:
-                return _convert_value(scalar)
+                return _convert_value(scalar, path)
     raise CommandError(
-        f"a value of type {type(value).__name__} can't be stored or sent; {_advice(value)}"
+        f"a value of type {type(value).__name__}{_place(path)} can't be stored or sent; "
+        f"{_advice(value)}"
     )
+
+
+def _place(path: tuple[object, ...]) -> str:
+    """Where a part is in its value, such as " at ['parcels'][0]". Empty for the whole value."""
+    subscripts = "".join(f"[{step!r}]" for step in path)
+    return f" at {short_repr(subscripts, show=str)}" if path else ""
 
 
 def text_key(key: object) -> str:

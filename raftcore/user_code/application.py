@@ -25,11 +25,11 @@ from raftcore.user_code.errors import safe_repr
 from raftcore.user_code.names import name_rule
 from raftcore.user_code.parameters import Parameters
 from raftcore.user_code.timeout import limited
+from raftcore.vocabulary.advice import suggestion
 from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
 from raftcore.vocabulary.commands import Call, CallOutcome, Command, InvariantVerdict
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
-from raftcore.vocabulary.keywords import suggestion
 from raftcore.vocabulary.scalars import as_bool
 from raftcore.vocabulary.values import encode_value
 

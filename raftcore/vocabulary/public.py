@@ -14,8 +14,9 @@ from importlib import import_module
 from typing import Any, TypeVar, cast
 
 from raftcore._support.source_lines import drop_own_frames
+from raftcore.vocabulary.advice import suggestion
 from raftcore.vocabulary.errors import RaftLabError, Refused
-from raftcore.vocabulary.keywords import RIGHT_CALLS, refuse_unknown, similar_names, suggestion
+from raftcore.vocabulary.keywords import refuse_unknown
 from raftcore.vocabulary.read_only import USE_A_CLIENT, WRITING_METHODS, ReadOnly
 from raftcore.vocabulary.server_names import SERVER_PARAMETERS, plain_names
 
@@ -24,21 +25,6 @@ Function = TypeVar("Function", bound=Callable[..., Any])
 
 EXPECTED_ERRORS = (RaftLabError, Refused)
 """The errors whose tracebacks are shortened. Any other error may be a bug of ours."""
-
-MAIN_MEMBERS = (
-    "client",
-    "servers",
-    "leader",
-    "run_for",
-    "run_until",
-    "crash",
-    "restart",
-    "partition",
-    "heal",
-    "set_config",
-    "recording",
-)
-"""The members that an error suggests for a cluster, which has too many to list them all."""
 
 
 def public_module(
@@ -65,7 +51,7 @@ def public_module(
         if new_name:
             return getattr(module, new_name)
         try:
-            raise _unknown_attribute_error(f"module {name!r}", attribute, module.__all__)
+            raise _unknown_attribute_error(name, attribute, module.__all__)
         except AttributeError as error:
             drop_own_frames(error)
             raise
@@ -168,19 +154,12 @@ def _accepted_keywords(
 
 
 def _unknown_attribute_error(owner: str, name: str, known: Collection[str]) -> AttributeError:
-    message = f"{owner} has no attribute {name!r}"
+    title = f"module {owner!r}" if owner in sys.modules else owner
+    message = f"{title} has no attribute {name!r}"
     if not name.startswith("_"):  # libraries often probe for private names, and need no advice
-        message += f"; {RIGHT_CALLS.get((owner, name)) or _advice(name, known)}"
+        message += f"; {suggestion(name, known, owner)}"
     # With a name and no object, Python adds no suggestion of its own.
     return AttributeError(message, name=name)
-
-
-def _advice(name: str, known_names: Collection[str]) -> str:
-    main_members = [member for member in MAIN_MEMBERS if member in known_names]
-    is_cluster = "crash" in main_members
-    if is_cluster and not similar_names(name, known_names):
-        return f"the main ones are {', '.join(main_members)}; dir(cluster) lists all"
-    return suggestion(name, known_names)
 
 
 def _refuse_attribute(instance: object, name: str) -> object:

@@ -10,6 +10,7 @@ from typing import Any, Protocol, TypeAlias
 
 from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.reprs import short_repr
+from raftcore.vocabulary.advice import similar_names
 from raftcore.vocabulary.basic_types import (
     FIRST_WORKLOAD_CLIENT,
     Address,
@@ -19,7 +20,6 @@ from raftcore.vocabulary.basic_types import (
     is_server_name,
 )
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import similar_names
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.server_names import plain_name

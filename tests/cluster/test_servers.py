@@ -214,7 +214,7 @@ def test_a_store_works_as_a_dict_and_its_copies_can_be_changed(cluster):
 def test_other_first_guesses_get_a_short_remedy(cluster):
     with pytest.raises(AttributeError, match=r"loss=0\.5.*set_config"):
         cluster.config.loss = 0.5
-    with pytest.raises(AttributeError, match=r"qqq.*dir") as caught:
+    with pytest.raises(AttributeError, match=r"qqq.*help") as caught:
         cluster.qqq()
     assert "flip_bit" not in str(caught.value)
 

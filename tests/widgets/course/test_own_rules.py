@@ -255,7 +255,7 @@ def test_bad_arguments_are_refused_and_change_nothing(lab: Lab) -> None:
     before = lab.cluster.trace
     with pytest.raises(ConfigError, match=r"write try_it\(answer_request_vote=mine\)"):
         try_it()
-    with pytest.raises(ConfigError, match="did you mean 'answer_pre_vote'"):
+    with pytest.raises(ConfigError, match="did you mean 'answer_request_vote'"):
         try_it(answer_vote=RIGHT)
     with pytest.raises(ConfigError, match="answer_request_vote"):
         try_it(answer_request_vote=len)

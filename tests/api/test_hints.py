@@ -1,0 +1,126 @@
+"""Every hint is reached by its words, and names a call that runs."""
+
+import inspect
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import raftcore
+import widgets
+from raftcore import Cluster, Config, ConfigError, Store, checks, study
+from raftcore.vocabulary.hints import HINTS, MAIN_NAMES, NEIGHBOURS
+from widgets import figures
+
+OWNERS = [owner for owner in HINTS if owner]
+CLUSTER_KEYWORDS = {*inspect.signature(Cluster).parameters, *Config.__struct_fields__}
+
+Namespace = dict[str, Any]
+
+
+def incr(store: Store, key: str) -> None:
+    store[key] = 1
+
+
+@pytest.fixture
+def lab() -> Iterator[widgets.Lab]:
+    lab = widgets.Lab(Cluster(size=3), playing=False)
+    yield lab
+    lab.close()
+
+
+def namespace(lab: widgets.Lab) -> Namespace:
+    """The variables that the hints use."""
+    cluster = Cluster(size=3)
+    cluster.set_timers({"S3": 1})  # so that S1 and S2 are followers
+    cluster.client().set("x", 1)
+    return {
+        "raftcore": raftcore,
+        "widgets": widgets,
+        "checks": checks,
+        "study": study,
+        "figures": figures,
+        "incr": incr,
+        "cluster": cluster,
+        "server": cluster.servers["S1"],
+        "client": cluster.client(),
+        "operation": finished_operation(cluster),
+        "lab": lab,
+    }
+
+
+def finished_operation(cluster: Cluster) -> raftcore.ClientOperation:
+    operation = cluster.submit("GET x")
+    cluster.run_until(operation.done)
+    return operation
+
+
+def objects(lab: widgets.Lab) -> Namespace:
+    """Each owner of hints, by its name in the table."""
+    variables = namespace(lab)
+    cluster = variables["cluster"]
+    values = [*variables.values(), cluster.servers, cluster.recording]
+    return (
+        {type(value).__name__: value for value in values}
+        | {f"{name}()": getattr(cluster, name) for name in dir(cluster)}
+        | {"raftcore": raftcore, "widgets": widgets}
+        | {"Cluster()": Cluster, "Config()": Config, "Lab()": widgets.Lab}
+    )
+
+
+def error_text(owner: str, value: Any, name: str) -> str:
+    """The error for a guessed name. This fails if the name exists."""
+    with pytest.raises(
+        (AttributeError, ConfigError), match=f"(attribute|accept) '{name}'"
+    ) as error:
+        value(**{name: 1}) if owner.endswith("()") else getattr(value, name)
+    return str(error.value)
+
+
+@pytest.mark.parametrize("owner", OWNERS)
+def test_no_guess_is_a_real_name_and_each_gets_its_hint(owner: str, lab: widgets.Lab):
+    value = objects(lab)[owner]
+    for call, guesses in HINTS[owner].items():
+        for guess in guesses.split():
+            assert call in error_text(owner, value, guess)
+
+
+@pytest.mark.parametrize("owner", OWNERS)
+def test_every_call_runs(
+    owner: str, lab: widgets.Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    monkeypatch.chdir(tmp_path)
+    Cluster(size=1).recording.save("run.parquet")
+    for call in HINTS[owner]:
+        variables = namespace(lab)
+        if call.startswith(("cluster.restart", "cluster.wipe")):
+            variables["cluster"].crash("S1")
+        if call.startswith("cluster.resume"):
+            variables["cluster"].pause("S1")
+        if call.startswith("cluster.run_until_elected"):
+            variables["cluster"].crash("S3")
+        exec(call, variables)
+
+
+def test_a_hint_for_any_owner_leads_from_an_unknown_name_to_a_real_one():
+    methods = [Cluster.run_until, Cluster.start_nemesis, Cluster.start_workload, Cluster.submit]
+    groups = [set(inspect.signature(method).parameters) for method in methods]
+    groups += [CLUSTER_KEYWORDS, set(dir(Cluster())), set(dir(Cluster().servers["S1"]))]
+    for name, guesses in HINTS[""].items():
+        owners_names = [names for names in groups if name in names]
+        assert owners_names, name
+        assert set(guesses.split()).isdisjoint(set().union(*owners_names))
+
+
+def test_every_path_leads_to_the_neighbour(lab: widgets.Lab):
+    for owner, paths in NEIGHBOURS.items():
+        for neighbour, path in paths.items():
+            if not owner.endswith("()"):
+                value = eval(path.removesuffix(".{}"), namespace(lab))
+                assert type(value) is getattr(raftcore, neighbour)
+
+
+def test_the_main_names_exist():
+    assert set(MAIN_NAMES["Cluster"].split(", ")) <= set(dir(Cluster()))
+    assert set(MAIN_NAMES["Cluster()"].split(", ")) <= CLUSTER_KEYWORDS

@@ -143,7 +143,7 @@ def test_an_unsafe_change_ends_at_two_leaders_a_lost_command_or_a_wrong_answer(n
 def test_committing_an_index_that_a_minority_may_have_is_unsafe(name: str):
     answer = what_breaks(commit_by(MINORITY_INDEXES[name]))
     assert answer.verdict == "unsafe"
-    assert lost_keys(answer.cluster)
+    assert lost_commands(answer.cluster)
 
 
 @pytest.mark.slow

@@ -67,11 +67,13 @@ HINTS = {
         'cluster.remove_server("S1")': "delete_server decommission",
         'cluster.pause("S1")': "freeze suspend",
         'cluster.partition({"S1", "S2"}, {"S3"})': "split split_brain create_partition",
-        'cluster.isolate("S1")': "disconnect",
+        'cluster.isolate("S1")  # or cut("S1", "S2") for one link': "disconnect",
         'cluster.cut("S1", "S2")': "block drop_link break_link",
         "cluster.heal()": "reconnect connect unisolate unpartition rejoin repair heal_partition "
         "remove_partition",
-        'cluster.set_link("S1", "S2", delay_ms=100)': "delay slow slow_link add_delay",
+        'cluster.set_link("S1", "S2", delay_ms=100)  # or set_config(delay_ms=100) for all': (
+            "delay slow slow_link add_delay"
+        ),
         "cluster.set_config(loss=0.1)": "loss message_loss drop_rate loss_rate flaky configure",
         'cluster.set_disk("S1", sync_ms=100)': "slow_disk",
         'cluster.set_clock_rate("S1", 1.1)': "skew clock_skew drift",
@@ -110,6 +112,7 @@ HINTS = {
         'cluster.wipe("S1")  # while it is down': "wipe",
     },
     "partition()": {'cluster.partition({"S1", "S2"}, {"S3"})': "groups servers minority majority"},
+    "set()": {'client.cas("x", None, 1)  # only if x is absent': "nx"},
     "set_link()": {'cluster.cut("S1", "S2")  # or set each direction': "both bidirectional"},
     "start_workload()": {"cluster.run_for(1_000)  # after it": "duration time"},
     "Servers": {'cluster.servers["S1"]': "S1 S2 S3 S4 S5"},
@@ -132,7 +135,9 @@ HINTS = {
         'raftcore.Cluster(commands=[incr]).client().call("incr", "n")  # incr is your function': (
             "incr decr increment incrby lpush rpush hset sadd expire lock"
         ),
-        'cluster.servers["S1"].kv_store': "keys scan range prefix items",
+        'cluster.servers["S1"].kv_store  # one copy, which may be stale': (
+            "keys scan range prefix items"
+        ),
     },
     "ClientOperation": {
         "cluster.run_until(operation.done)": "wait",

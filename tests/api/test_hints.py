@@ -66,6 +66,7 @@ def objects(lab: widgets.Lab) -> Namespace:
         | {f"{name}()": getattr(cluster, name) for name in dir(cluster)}
         | {"raftcore": raftcore, "widgets": widgets}
         | {"Cluster()": Cluster, "Config()": Config, "Lab()": widgets.Lab}
+        | {"set()": variables["client"].set}
     )
 
 

@@ -60,10 +60,10 @@ def busy(**options: Any) -> Cluster:
     return cluster
 
 
-def random_run(seed: int) -> Cluster:
+def random_run(seed: int, open_loop: bool = False) -> Cluster:
     run = RandomRun(seed, checks=True)
     run.run_faults(rounds=30)
-    run.cluster.start_workload(rate=40, read_share=0)
+    run.cluster.start_workload(rate=40, read_share=0, open_loop=open_loop)
     run.cluster.start_nemesis()
     while len(run.cluster._simulation.savepoints) < 3:
         run.cluster.run_for(200)
@@ -112,8 +112,9 @@ def replayed(cluster: Cluster) -> Cluster:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_forks_of_forks_of_random_runs_equal_replays(seed: int):
-    cluster = random_run(seed)
+@pytest.mark.parametrize("open_loop", [False, True])
+def test_forks_of_forks_of_random_runs_equal_replays(seed: int, open_loop: bool):
+    cluster = random_run(seed, open_loop)
     first_ms = cluster._simulation.savepoints[0].world.now_ms
     random = Random(seed)
     fork = cluster
@@ -127,8 +128,9 @@ def test_forks_of_forks_of_random_runs_equal_replays(seed: int):
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_undoing_any_of_the_latest_actions_equals_a_replay(seed: int):
-    cluster = random_run(seed)
+@pytest.mark.parametrize("open_loop", [False, True])
+def test_undoing_any_of_the_latest_actions_equals_a_replay(seed: int, open_loop: bool):
+    cluster = random_run(seed, open_loop)
     random = Random(seed)
     for _ in range(3):
         run = cluster._simulation

@@ -67,7 +67,7 @@ def test_liveness_neither_fails_nor_passes():
 
 @pytest.mark.parametrize("cure", [PATIENT_TIMERS, {"overload_protection": True}])
 @pytest.mark.parametrize("seed", sample(range(2), every=2, start=1))
-@pytest.mark.filterwarnings("ignore:.* the clients' own time")
+@pytest.mark.filterwarnings("ignore:.* the clients' (own time|retries)")
 def test_the_advice_helps_and_the_measures_show_it(seed: int, cure: dict[str, Any]):
     settings = {"overload_protection": False}
     before, after = overloaded(seed, **settings), overloaded(seed, **settings | cure)

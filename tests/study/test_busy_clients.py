@@ -17,7 +17,8 @@ def test_each_client_writes_once_in_two_round_trips(clients):
 
 @pytest.mark.parametrize("always_busy", [False, True])
 def test_values_have_their_size_and_files_and_tests_repeat_the_run(always_busy):
-    cluster = under_load(1, size=3, run_ms=100, always_busy=always_busy, value_bytes=300)
+    load = {"always_busy": True, "clients": 10} if always_busy else {}
+    cluster = under_load(1, size=3, run_ms=100, value_bytes=300, **load)
     copy = Cluster.from_scenario(Scenario.from_json(cluster.scenario.to_json()))
     copy.run_to(cluster.now_ms)
     assert copy.totals == cluster.totals
@@ -31,7 +32,7 @@ def test_values_have_their_size_and_files_and_tests_repeat_the_run(always_busy):
 
 @pytest.mark.parametrize("reads", ["lease", "read index", "stale", "log"])
 def test_reads_of_large_values_are_limited_by_the_bandwidth(reads):
-    load = {"always_busy": True, "read_share": 1, "value_bytes": 20_000}
+    load = {"always_busy": True, "clients": 10, "read_share": 1, "value_bytes": 20_000}
     cluster = under_load(1, run_ms=2_000, bandwidth_mbps=10, reads=reads, trace=False, **load)
     senders = 5 if reads == "stale" else 1
     assert 40 < throughput(cluster)["answered_per_s"] < 70 * senders

@@ -49,6 +49,7 @@ def test_measures_of_a_run_in_which_the_leader_crashed():
 
 
 @pytest.mark.filterwarnings("ignore:.* the clients' own time")  # true with loss
+@pytest.mark.filterwarnings("ignore:client_latency leaves")  # true soon after a crash
 def test_throughput_is_the_same_without_a_trace():
     run, untraced = (
         with_a_crash(3, clients=None, loss=0.1, trace=trace) for trace in (True, False)

@@ -9,6 +9,7 @@ import pytest
 from helpers.samples import sample
 
 from raftcore import Cluster, ConfigError, Recording, Scenario
+from raftcore.consensus import ClientReply
 from raftcore.study import client_latency, throughput, under_load
 
 REGIONS = {"regions": {"us": ["S1", "S2"], "eu": ["S3"]}, "round_trips_ms": {("us", "eu"): 40}}
@@ -105,7 +106,84 @@ def test_an_overloaded_throughput_is_the_limit_or_comes_with_a_warning(load: dic
         warnings.simplefilter("always")
         rate = throughput(cluster)["answered_per_s"]
     assert rate > 0.8 * limit or any("retries" in str(warning.message) for warning in caught)
-    assert rate < 0.95 * limit or not caught
+    if "read_share" not in load:  # Reads can keep the rate up while the writes starve.
+        assert rate < 0.95 * limit or not caught
+
+
+@pytest.mark.parametrize("seed", sample(range(20), every=5))
+def test_busy_clients_that_also_read_are_near_the_limit_or_come_with_a_warning(seed: int) -> None:
+    random = Random(seed)
+    read_share = random.uniform(0.4, 0.5)
+    # Two messages in flight, of one entry each, carry about 60 writes a second.
+    settings = {"max_entries_per_message": 1, "max_messages_in_flight": 2}
+    limit = 60 / (1 - read_share)
+    load = {"always_busy": True, "clients": random.randint(16, 48), "read_share": read_share}
+    cluster = under_load(seed, size=3, run_ms=3_000, trace=False, **load, **settings)
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        rates = throughput(cluster)
+    assert rates["answered_per_s"] > 0.6 * limit or caught
+
+
+@pytest.mark.parametrize("seed", sample(range(20), every=7))
+def test_reads_that_crowd_out_writes_do_not_lower_the_throughput_silently(seed: int) -> None:
+    random = Random(seed)
+    load = {"commands_per_s": random.uniform(300, 500), "read_share": random.uniform(0.5, 0.8)}
+    # On this link, 16 busy clients get about 100 answers a second.
+    link = {"bandwidth_mbps": 1, "value_bytes": 800}
+    cluster = under_load(seed, size=3, run_ms=3_000, trace=False, **load, **link)
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        rate = throughput(cluster)["answered_per_s"]
+    assert rate > 80 or caught
+
+
+@pytest.mark.parametrize("seed", sample(range(30), every=5))
+def test_a_latency_that_is_still_growing_shows_in_unanswered_or_a_warning(seed: int) -> None:
+    random = Random(seed)
+    # 1 Mbit/s carries two copies of 800 bytes, with their headers, about 70 times a second.
+    is_overloaded = seed % 3 > 0
+    rate = random.uniform(140, 250) if is_overloaded else random.uniform(10, 45)
+    load = {"commands_per_s": rate, "value_bytes": 800, "run_ms": random.uniform(1_000, 2_000)}
+    cluster = under_load(seed, size=3, bandwidth_mbps=1, **load)
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        unanswered = client_latency(cluster)["unanswered"]
+    assert (unanswered > 0.2 or bool(caught)) == is_overloaded
+    assert all(warning.filename == __file__ for warning in caught)
+
+
+@pytest.mark.parametrize("seed", sample(range(20), every=7))
+def test_each_region_keeps_its_share_of_the_load_as_clients_are_added(seed: int) -> None:
+    cluster = Cluster(size=3, seed=seed, **REGIONS)
+    cluster.run_until_elected()
+    cluster.start_workload(rate=Random(seed).uniform(100, 200), clients=2, open_loop=True)
+    cluster.run_for(500)
+    cluster.crash(*cluster.server_ids)
+    cluster.run_for(500)
+    operations = cluster.recording.operations
+    assert (operations["client_region"] == "eu").mean() == pytest.approx(0.5, abs=0.15)
+    # Every command of a region finds a client that is idle.
+    assert (operations["called_at_ms"] == operations["submitted_at_ms"]).all()
+
+
+@pytest.mark.parametrize("seed", sample(range(20), every=7))
+def test_a_late_answer_does_not_send_commands_back_to_the_previous_leader(seed: int) -> None:
+    random = Random(seed)
+    cluster = under_load(seed, size=3, commands_per_s=100, run_ms=0, client_retry_ms=2_000)
+
+    def replies() -> list[int]:
+        sends = cluster.view.messages.items()
+        return [number for number, send in sends if isinstance(send.message, ClientReply)]
+
+    cluster.run_until(lambda _: bool(replies()))
+    for number in replies():
+        cluster.delay_message(number, random.uniform(600, 900))
+    settled_ms = cluster.now_ms + 500
+    cluster.transfer_leadership(random.choice(cluster.followers))
+    cluster.run_for(1_200)
+    operations = cluster.recording.operations
+    assert operations["attempts"][operations["submitted_at_ms"] > settled_ms].max() == 1
 
 
 def test_busy_clients_need_a_number() -> None:

@@ -224,6 +224,20 @@ def test_the_timeline_marks_each_outage_and_explains_its_bands():
         assert any("network" in drawn.name for drawn in legend)
 
 
+@pytest.mark.parametrize("seed", range(3))
+def test_each_outage_of_the_timeline_tells_its_cause_and_times(seed: int):
+    cluster = Cluster(size=3, seed=seed)
+    cluster.start_nemesis(every_ms=500, duration_ms=300, leader_share=1)
+    cluster.run_for(2_500)
+    outages = cluster.recording.outages
+    assert len(outages) > 1
+    (bars,) = (drawn for drawn in timeline(cluster).data if "outage" in (drawn.name or ""))
+    for outage, text in zip(outages.itertuples(), bars.hovertext, strict=True):
+        times_ms = [at_ms for at_ms in (outage.from_ms, outage.to_ms) if not np.isnan(at_ms)]
+        assert outage.cause in text
+        assert all(f"{at_ms:,.0f}" in text for at_ms in times_ms)
+
+
 def test_the_timeline_marks_crashes_and_names_faults():
     figure = timeline(recorded())
     points = trace(figure, "points")

@@ -1,5 +1,7 @@
 """Cluster membership changes (§6, thesis ch. 4)."""
 
+from random import Random
+
 import pytest
 from helpers.raft_network import (
     FOUNDERS,
@@ -12,8 +14,10 @@ from helpers.raft_network import (
 )
 
 from raftcore.consensus.node_io import DeadlineReached, ProposeConfChange
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntriesReply, Entry, RequestVoteReply
+from raftcore.vocabulary.messages import AppendEntriesReply, Entry, RequestVote, RequestVoteReply
 
 JOINT = Configuration(("S1", "S2", "S3"), ("S3", "S4", "S5"))
 
@@ -134,6 +138,58 @@ def test_joint_election_needs_both_majorities(granting: str, wins: bool) -> None
         network.step("S1", RequestVoteReply(1, voter, vote_granted=True))
 
     assert network.is_leader("S1") is wins
+
+
+@pytest.mark.parametrize("pre_vote", [False, True])
+def test_candidate_asks_all_voters_of_both_configurations(pre_vote: bool) -> None:
+    """§6: it needs a majority of each. Learners and outsiders are not asked."""
+    names = [f"S{number}" for number in range(1, 10)]
+    request_type = PreVote if pre_vote else RequestVote
+    for seed in range(50):
+        random = Random(seed)
+        learner, *others = random.sample(names, len(names))
+        old_voters = tuple(random.sample(others, random.randint(2, 5)))
+        new_voters = tuple(random.sample(others, random.randint(1, 5)))
+        joint = Configuration(old_voters, new_voters, learners=(learner,))
+        voters = {*old_voters, *new_voters}
+        for candidate in sorted(voters):
+            network = RaftNetwork(len(names), config=Config(pre_vote=pre_vote), configuration=joint)
+            network.step(candidate, DeadlineReached())
+
+            requests = [(target, type(message)) for _, target, message in network.messages]
+            assert sorted(requests) == [
+                (voter, request_type) for voter in sorted(voters - {candidate})
+            ], joint
+
+
+@pytest.mark.parametrize("pre_vote", [False, True])
+@pytest.mark.parametrize("candidate", ["S2", "S3", "S4", "S5", "S6"])
+def test_any_voter_can_succeed_a_leader_that_is_lost_while_all_servers_are_replaced(
+    candidate: str, pre_vote: bool
+) -> None:
+    """§6: any server from either configuration may serve as leader."""
+    config = Config(pre_vote=pre_vote)
+    network = RaftNetwork(6, STANDARD_RULES, config=config, configuration=FOUNDERS)
+    network.elect("S1", heard_by="S2 S3")
+    network.change_membership("S1", "S4 S5 S6")
+    network.step("S1", DeadlineReached())
+    while network.voters("S1") == "S1 S2 S3":  # The new servers catch up first.
+        _, target, message = network.messages.pop(0)
+        network.step(target, message)
+    survivors = "S2 S3 S4 S5 S6"
+    network.step("S1", DeadlineReached())
+    for name in survivors.split():
+        for message in network.take_messages(name):
+            network.step(name, message)
+        assert network.voters(name) == "S1 S2 S3 | S4 S5 S6"
+    for name in survivors.split():
+        for message in network.take_messages(name):
+            network.step(name, message)
+        assert network.voters(name) == "S1 S2 S3 | S4 S5 S6"
+    network.campaign(candidate, heard_by=survivors)
+
+    assert network.state(candidate).current_term == 2
+    assert network.voters(candidate) == "S4 S5 S6"
 
 
 def test_demoted_voter_votes_until_the_joint_phase_ends() -> None:

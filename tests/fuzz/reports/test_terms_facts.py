@@ -145,6 +145,15 @@ def test_a_reader_knows_at_each_message_whether_it_can_arrive_and_who_leads(told
             assert event.target in reader.down or event.target not in view.servers, event
 
 
+def test_the_story_has_each_fault_in_its_order(told: Told):
+    chapters = tell_terms(told.trace)
+    story = " ".join(passage.text for chapter in chapters for passage in chapter.passages).lower()
+    for fault, _, _ in told.facts(facts.Fault):
+        clause = word(fault, size=0, has_details=True).lower()
+        assert clause in story
+        _, _, story = story.partition(clause)
+
+
 def test_wins_and_step_downs_are_those_of_the_leaderships(told: Told):
     rows = list(told.tables.leaderships.itertuples())
     wins = [(win.server, win.term, at_ms) for win, _, at_ms in told.facts(facts.Won)]

@@ -208,7 +208,7 @@ def _applied(view: ClusterView, event: ev.Applied) -> ClusterView:
 _call = _of_server(SERVER_FOLDS[ev.Called])
 
 
-def _called(view: ClusterView, event: ev.Called) -> ClusterView:
+def _command_called(view: ClusterView, event: ev.Called) -> ClusterView:
     view = _call(view, event)
     is_first_write = event.changes and event.index > view.highest_applied
     return _with_effect(view, event) if is_first_write else view
@@ -616,7 +616,7 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     ev.SnapshotTaken: _snapshot_taken,
     ev.Committed: _committed,
     ev.Applied: _applied,
-    ev.Called: _called,
+    ev.Called: _command_called,
     ev.EntriesAppended: _entries_appended,
     ev.SnapshotInstalled: _snapshot_installed,
     ev.LogTruncated: _entries_removed,

@@ -267,28 +267,28 @@ def yes_or_no(is_yes: bool, *, reason: str, not_yes: str, not_no: str, facts: st
 Answer: TypeAlias = Choice | Several | Number | Order
 
 
-def feedback(answer: Answer, given: GivenAnswer) -> list[str]:
+def feedback(answer: Answer, given_answer: GivenAnswer) -> list[str]:
     """What a student is told about the given answer: a heading, and then paragraphs.
 
     A remark may call the student's answer "that", so it comes before the correct answer.
     """
-    if answer.is_right(given):
+    if answer.is_right(given_answer):
         return ["Right.", answer.reason]
     paragraphs = [
-        f"Not quite. Your answer: {_given_text(answer, given)}.",
-        answer.remark(given),
+        f"Not quite. Your answer: {_given_text(answer, given_answer)}.",
+        answer.remark(given_answer),
         f"Correct answer: {answer.solution}.",
         answer.reason,
     ]
     return [paragraph for paragraph in paragraphs if paragraph]
 
 
-def _given_text(answer: Answer, given: GivenAnswer) -> str:
-    if isinstance(given, str):
-        return given
-    if isinstance(given, tuple):
-        return _order_text(given) if isinstance(answer, Order) else _list_text(given)
-    return f"{given:,.10g}"
+def _given_text(answer: Answer, given_answer: GivenAnswer) -> str:
+    if isinstance(given_answer, str):
+        return given_answer
+    if isinstance(given_answer, tuple):
+        return _order_text(given_answer) if isinstance(answer, Order) else _list_text(given_answer)
+    return f"{given_answer:,.10g}"
 
 
 def _list_text(options: Sequence[str]) -> str:

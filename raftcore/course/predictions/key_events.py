@@ -115,5 +115,5 @@ _FINDERS: Mapping[object, tuple[Finder, ...]] = {
 
 def find_key_events(question: Question, later: Sequence[Event]) -> tuple[Event, ...]:
     """The events among `later` that the question is about, in chronological order."""
-    found = [event for find in _FINDERS.get(question.answer, ()) for event in find(later)]
-    return tuple(sorted(found, key=lambda event: event.at_ms))
+    key_events = [event for find in _FINDERS.get(question.answer, ()) for event in find(later)]
+    return tuple(sorted(key_events, key=lambda event: event.at_ms))

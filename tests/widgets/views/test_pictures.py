@@ -132,7 +132,7 @@ def check_rows(layout: LogPictureLayout, view: ClusterView) -> None:
             assert inside.endswith("*") == (index > server.synced_index)
             inside = inside.removesuffix("*")
             dots = [it for it in picture.discs if overlap(Box(it.x, it.y, 1, 1, "none"), cell)]
-            assert len(dots) == (index == band["deciding"] and server.id in band["counted"])
+            assert len(dots) == (index == band["deciding"] and server.id in band["counted_voters"])
             term = log[index].term
             command = log[index].command
             if not layout.has_commands:

@@ -22,7 +22,7 @@ COMMIT_RULES = ("advance_commit_index", "handle_append_entries_reply", "is_quoru
 
 def commit_band(view: ClusterView) -> BandState:
     """The band of this moment. It is empty if the servers do not report their logs."""
-    band = BandState(spans=[], deciding=0, counted=[])
+    band = BandState(spans=[], deciding=0, counted_voters=[])
     if not view.reports_logs:
         return band
     end = extent(view).stop - 1
@@ -70,7 +70,7 @@ def _holder(view: ClusterView, committed: Index) -> ServerView:
 def _leaders_band(view: ClusterView, leader: ServerView, indexes: range) -> BandState:
     """The part of the band above the leader's uncommitted entries, which are at `indexes`."""
     if not indexes:
-        return BandState(spans=[], deciding=0, counted=[])
+        return BandState(spans=[], deciding=0, counted_voters=[])
     confirmed = _confirmed_indexes(leader)
     if confirmed is None or not _may_explain(view):
         wordings = [f"not committed by {leader.id}", "pending", "…"]
@@ -85,8 +85,10 @@ def _leaders_band(view: ClusterView, leader: ServerView, indexes: range) -> Band
         indexes = indexes[old_count:]
         spans += _needs_spans(leader, confirmed, indexes)
     if confirmed is None or not indexes:
-        return BandState(spans=spans, deciding=0, counted=[])
-    return BandState(spans=spans, deciding=indexes[0], counted=_counted(confirmed, indexes[0]))
+        return BandState(spans=spans, deciding=0, counted_voters=[])
+    return BandState(
+        spans=spans, deciding=indexes[0], counted_voters=_counted_voters(confirmed, indexes[0])
+    )
 
 
 def _may_explain(view: ClusterView) -> bool:
@@ -113,7 +115,7 @@ def _confirmed_indexes(leader: ServerView) -> dict[ServerId, Index] | None:
     return {name: indexes.get(name, 0) for name in leader.configuration.all_voters}
 
 
-def _counted(confirmed: dict[ServerId, Index], index: Index) -> list[ServerId]:
+def _counted_voters(confirmed: dict[ServerId, Index], index: Index) -> list[ServerId]:
     return [name for name, last_index in confirmed.items() if last_index >= index]
 
 
@@ -124,7 +126,7 @@ def _needs_spans(
     bounds = {index + 1 for index in confirmed.values() if index in indexes}
     spans: list[BandSpan] = []
     for start, stop in pairwise(sorted({indexes.start, *bounds, indexes.stop})):
-        groups = quorums(leader.configuration, _counted(confirmed, start))
+        groups = quorums(leader.configuration, _counted_voters(confirmed, start))
         needs = [max(0, group.majority - len(group.counted_voters)) for group in groups]
         wordings = _needs_wordings(needs)
         if spans and spans[-1]["wordings"] == wordings:

@@ -464,7 +464,7 @@ class LogPictureLayout:
     def _corner_marks(self, server: ServerView, index: Index, box: Box) -> Iterator[Shape]:
         """A dot if the leader counts this copy, or a star if it is not synced."""
         right = box.left + box.width
-        if index == self._band["deciding"] and server.id in self._band["counted"]:
+        if index == self._band["deciding"] and server.id in self._band["counted_voters"]:
             yield Disc(right - 2, box.top + 2, DOT_RADIUS_PX, "ink", is_filled=True)
         elif self._source is LogSource.REPORTED and index > server.synced_index:
             yield Box(right - 3, box.top - 1, 5, 7, "paper")  # This hides the border behind it.

@@ -77,8 +77,8 @@ def _without_idle_opening(
     for count, stretch in enumerate(stretches):
         if isinstance(win := stretch.facts[0], facts.Won):
             opening = stretches[:count]
-            kept = [part for part in opening if not _is_idle(part, win, is_about_commands)]
-            return kept + stretches[count:]
+            opening = [part for part in opening if not _is_idle(part, win, is_about_commands)]
+            return opening + stretches[count:]
     return stretches
 
 

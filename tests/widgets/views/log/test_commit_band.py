@@ -126,7 +126,7 @@ def test_the_band_agrees_with_the_trace(raft: str, seed: int):
             check_reason(view, past, index, by_index[index])
         if band["deciding"]:
             assert band["deciding"] not in committed
-            assert set(band["counted"]) == past.counted(view, band["deciding"])
+            assert set(band["counted_voters"]) == past.counted(view, band["deciding"])
         if raft == "built-in":
             assert not re.search("needs|old term", str(labels(without_fates(view))))
         said.update(by_index.values())
@@ -185,7 +185,7 @@ def test_a_joint_configuration_needs_both_majorities():
         "1",
         "new",
     ]
-    assert set(band["counted"]) == {leader, learner}
+    assert set(band["counted_voters"]) == {leader, learner}
 
 
 def test_in_figure_8_the_copies_of_an_old_entry_are_not_counted():

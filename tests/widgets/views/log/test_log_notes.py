@@ -212,4 +212,4 @@ def test_each_of_two_leaders_counts_its_own_entry_among_its_own_voters():
     first, second = log_lines(view, [2])
     assert "1 of 3" in first.note
     assert "1 of 4" in second.note
-    assert log_state(view)["band"]["counted"] == ["S1"]
+    assert log_state(view)["band"]["counted_voters"] == ["S1"]

@@ -139,6 +139,6 @@ def with_slow_followers(count: int, trouble: str) -> Cluster:
 
 @pytest.mark.parametrize("trouble", ["loss", "disks"])
 @pytest.mark.parametrize("count", [1, 4])
-@pytest.mark.filterwarnings("ignore:answered_per_s may be below")  # the loss causes retries
+@pytest.mark.filterwarnings("ignore:answered_per_s may not be")  # the loss causes retries
 def test_slow_clocks_of_followers_hide_no_outage(count: int, trouble: str) -> None:
     check_that_measures_agree(with_slow_followers(count, trouble), with_slow_followers(0, trouble))

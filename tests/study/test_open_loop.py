@@ -125,6 +125,7 @@ def test_busy_clients_that_also_read_are_near_the_limit_or_come_with_a_warning(s
     assert rates["answered_per_s"] > 0.6 * limit or caught
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", sample(range(20), every=7))
 def test_reads_that_crowd_out_writes_do_not_lower_the_throughput_silently(seed: int) -> None:
     random = Random(seed)

@@ -88,6 +88,7 @@ def test_no_guess_is_a_real_name_and_each_gets_its_hint(owner: str, lab: widgets
 
 
 @pytest.mark.parametrize("owner", OWNERS)
+@pytest.mark.filterwarnings("ignore:latency_p50_ms largely")  # the only write opens a session
 def test_every_call_runs(
     owner: str, lab: widgets.Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):

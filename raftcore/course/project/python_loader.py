@@ -21,6 +21,7 @@ NODE_MODULES = (
     *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "user_code/errors"),
     "nodes/message_format",
     *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
+    *("vocabulary/advice", "vocabulary/hints"),
     *("vocabulary/keywords", "vocabulary/public", "vocabulary/read_only"),
     *("vocabulary/link_state", "vocabulary/membership", "vocabulary/node_format"),
     *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/server_names"),

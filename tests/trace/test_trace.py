@@ -28,7 +28,7 @@ from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.extension_messages import TimeoutNow
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import ClientRequest, Entry
+from raftcore.vocabulary.messages import ClientRequest, Entry, RequestVoteReply
 from raftcore.vocabulary.persistent_state import Snapshot, SnapshotData
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.step_rules import OBSERVABLE_RULES
@@ -319,6 +319,13 @@ def test_a_command_that_removes_an_unknown_key_still_makes_its_other_changes() -
 
 def test_the_expiry_of_an_unknown_session_changes_no_server() -> None:
     assert view_after(ev.SessionExpired(1, "S1", "C1", 2)).servers == view_after().servers
+
+
+def test_a_vote_for_a_server_that_the_trace_lacks_changes_no_server() -> None:
+    vote = RequestVoteReply(1, "S1", True)
+    sending = ev.MessageSent(0, 1, "S1", "S9", vote, 1)
+    delivery = ev.MessageDelivered(1, 1, "S1", "S9", vote)
+    assert view_after(sending, delivery).servers == view_after().servers
 
 
 def test_entries_that_the_trace_lacks_can_be_replaced() -> None:

@@ -73,13 +73,18 @@ def summary(owner: object, *attributes: str, **facts: object) -> str:
     return f"<{type(owner).__name__} {_format_fields(_with_rounded_times(values))}".rstrip() + ">"
 
 
-def changed_fields(owner: Struct, defaults: Mapping[str, object] | None = None) -> str:
+def changed_fields(owner: Struct) -> str:
     """The call that makes this struct, without default values. Long values are cut off."""
-    defaults = defaults or asdict(type(owner)())
+    defaults = asdict(type(owner)())
     changed_values = {
         name: value for name, value in asdict(owner).items() if value != defaults[name]
     }
-    return f"{type(owner).__name__}({_format_fields(changed_values)})"
+    return format_call(type(owner).__name__, changed_values)
+
+
+def format_call(name: str, keywords: Mapping[str, object]) -> str:
+    """A call with these keyword arguments. Long values are cut off."""
+    return f"{name}({_format_fields(keywords)})"
 
 
 def rounded_repr(value: object) -> str:

@@ -20,7 +20,7 @@ from raftcore.cluster.name_reuse import why_name_is_taken
 from raftcore.cluster.nemesis import Nemesis
 from raftcore.cluster.program_runner import ProgramWorkload
 from raftcore.cluster.sim_client import SubmittedCommand
-from raftcore.cluster.workload import Workload
+from raftcore.cluster.workload import Workload, owns_keys
 from raftcore.cluster.world import SimWorld
 from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
@@ -287,14 +287,24 @@ def apply_set_config(world: SimWorld, action: act.SetConfig) -> None:
 
 
 @applies(act.Submit)
-def apply_submit(world: SimWorld, action: act.Submit) -> SubmittedCommand:
+def apply_submit(
+    world: SimWorld, action: act.Submit, workload: act.StartWorkload | None = None
+) -> SubmittedCommand:
+    """Submit a command of this workload, or else of the user."""
     if action.through is not None:
         world.server(action.through)  # raises if there is no such server
     world.emit_action(action)
     client = world.client(action.client)
     if not client.submitted:
         _keep_with_region(world, client.id)
-    return client.submit(action.command, action.through)
+    operation = client.prepare(action.command, action.through)
+    operation.is_spread = workload is not None and not workload.sticky_reads
+    if workload is None or workload.requests or workload.programs:  # the user chose the command
+        world.workload_keys.reserve(client, operation)
+    elif owns_keys(workload):
+        world.workload_keys.follow_workload_command(operation)
+    client.enqueue(operation)
+    return operation
 
 
 @applies(act.SwapRules)
@@ -319,7 +329,8 @@ def apply_start_workload(world: SimWorld, action: act.StartWorkload) -> None:
         world.stop_workload()
     world.programs = []
     workload_type = ProgramWorkload if action.programs else Workload
-    world.stop_workload = workload_type(world, action, partial(apply_action, world)).stop
+    submit = partial(apply_submit, world, workload=action)
+    world.stop_workload = workload_type(world, action, submit).stop
 
 
 @applies(act.StopWorkload)

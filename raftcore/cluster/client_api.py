@@ -18,8 +18,10 @@ from raftcore.cluster.client_calls import (
     require_outcome,
     result_of,
 )
+from raftcore.cluster.lease_reads import check_leases_of_command
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import Simulation
+from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.handle import require_same_run
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
@@ -132,6 +134,9 @@ class Client(Named):
             key: The key to read.
             default: What to return if the key is absent.
             mode: "log", "read index", "lease" or "stale". The default is `Config.reads`.
+
+        Raises:
+            ConfigError: The mode is "lease", but the cluster has no `leader_guard`.
         """
         return result_of(self._execute(get_command(key, default, mode)), default)
 
@@ -183,6 +188,9 @@ class Client(Named):
 
     def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
         simulation = self._current_simulation()
+        if isinstance(command, str):
+            command = parse_command(command, simulation.world.scenario.commands)
+        check_leases_of_command(simulation.world, command)  # before anything is sent
         with simulation.own_clock():
             operation = simulation.submit(command, client=self._id, through=through)
             return self._finish(simulation, operation)

@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any, TypeAlias
 
 from msgspec import NODEFAULT
-from msgspec.structs import asdict, fields
+from msgspec.structs import fields
 
 from raftcore.cluster.client_calls import result_of
 from raftcore.cluster.servers import ClusterState, ServerState
@@ -31,7 +31,7 @@ from raftcore.user_code.rule_code import (
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action, method_name
 from raftcore.vocabulary.commands import OUTCOMES, Cas, Command, Delete, ReadMode, Set
-from raftcore.vocabulary.config import default_settings
+from raftcore.vocabulary.config import changed_settings
 from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.scenario import Scenario
@@ -200,15 +200,15 @@ def settings_code(scenario: Scenario) -> str:
 
 def _changed_settings(scenario: Scenario) -> dict[str, object]:
     """The settings that differ from the defaults, except those that Cluster sets itself."""
-    defaults = default_settings(scenario.config)
-    settings = asdict(scenario.config)
+    settings = changed_settings(scenario.config)
     for name in ("regions", "round_trips_ms"):
-        if settings[name]:
-            settings[name] = dict(settings[name])
+        if name in settings:
+            settings[name] = dict(getattr(scenario.config, name))
     # Cluster overrides these two settings when it runs another Raft.
     if any(rule.rule == NODE for rule in scenario.rules):
-        del settings["leader_guard"], settings["snapshot_chunk_bytes"]
-    return {name: value for name, value in settings.items() if value != defaults[name]}
+        settings.pop("leader_guard", None)
+        settings.pop("snapshot_chunk_bytes", None)
+    return settings
 
 
 def _keywords(values: Mapping[str, object]) -> str:
@@ -228,15 +228,14 @@ def action_call(action: Action, rule_names: RuleNames) -> str:
         return _submit_call(action)
     if isinstance(action, act.StartWorkload) and action.programs:
         programs = ", ".join(map(rule_names.of_program, action.programs))
-        return f"{method}([{programs}], clients={action.clients!r})"
+        settings = act.given_fields(action, ("clients", "sticky_reads"))
+        return f"{method}([{programs}], {_keywords(settings)})"
     arguments = []
     for field in fields(type(action))[1:]:  # the first one is at_ms
         value = getattr(action, field.name)
-        # Always pass `clients`, since start_workload would otherwise choose a number itself.
-        is_needed = isinstance(action, act.StartWorkload) and field.name == "clients"
         if field.default is NODEFAULT:
             arguments.append(_argument(field.name, value, rule_names))
-        elif is_needed or value != field.default:
+        elif value != field.default:
             arguments.append(f"{field.name}={_argument(field.name, value, rule_names)}")
     return f"{method}({', '.join(arguments)})"
 

@@ -10,6 +10,7 @@ from raftcore._support.source_lines import line_of
 from raftcore.cluster.client_calls import short_command
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.errors import RuleError
 
 Line: TypeAlias = tuple[str, int] | None
 """A file and a line of the user's code, if one is known."""
@@ -24,6 +25,7 @@ class ProgramState(Struct):
         longest_sleep_ms: The length of its longest sleep so far.
         ended_ms: When it returned or raised an exception. A stopped program has done neither.
         raised: The name of that exception and its line, or None.
+        failure: That exception itself and a sentence about it, or None.
         callers: If a helper function sent `command`, the lines that called it, innermost first.
     """
 
@@ -34,6 +36,7 @@ class ProgramState(Struct):
     longest_sleep_ms: float = 0.0
     ended_ms: float | None = None
     raised: tuple[str, str] | None = None
+    failure: tuple[Exception, str] | None = None
     callers: tuple[tuple[str, int], ...] = ()
 
     @property
@@ -64,6 +67,20 @@ class ProgramState(Struct):
             for (previous_file, _), (file, number) in pairwise([line, *self.callers])
         ]
         return f"{text} (called from {', from '.join(places)})"
+
+
+def raise_first_failure(programs: Iterable[ProgramState]) -> None:
+    """Raise RuleError if a program has failed. Its cause is the program's own exception."""
+    failed_programs = [program for program in programs if program.failure]
+    if not failed_programs:
+        return
+    program = min(failed_programs, key=lambda program: program.ended_ms or 0.0)
+    assert program.failure is not None
+    error, sentence = program.failure
+    raise RuleError(
+        f"at {program.ended_ms:,.0f} ms, the program {program.name} of {program.client} "
+        f"{sentence}. If you expect programs to fail, use run_for, and look at cluster.violations"
+    ) from error
 
 
 def describe_waits(programs: Iterable[ProgramState]) -> str:

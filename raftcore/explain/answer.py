@@ -28,14 +28,14 @@ from raftcore.explain.diagnosis import (
 )
 from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait, link_problem_of
 from raftcore.explain.remedies import delay_advice, remedy_text
-from raftcore.explain.short_timers import SHORT_TIMERS_TEXT, write_ms
-from raftcore.explain.timing import timing_problem
+from raftcore.explain.short_timers import SHORT_TIMERS_TEXT
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.connection import LinkProblem
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.regions import distance_ms
 from raftcore.vocabulary.scenario import SMALL_CLUSTER
+from raftcore.vocabulary.timing import timing_problem, write_ms
 from raftcore.vocabulary.wording import join_with_and
 
 _PREDICATES = {

@@ -12,11 +12,10 @@ from raftcore.explain.disruption import (
 )
 from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait
 from raftcore.explain.queues import is_catch_up_limited, longest_queue
-from raftcore.explain.short_timers import longer_timers
-from raftcore.explain.timing import round_trip_ms, timing_problem
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.regions import distance_ms
+from raftcore.vocabulary.timing import longer_timers, round_trip_ms, timing_problem
 
 USUAL_SYNC_MS = 10.0
 """A disk that syncs within this time is never called slow."""

@@ -26,7 +26,7 @@ from raftcore.vocabulary import messages as msg
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import AnyEvent, Event
 from raftcore.vocabulary.messages import Message
-from raftcore.vocabulary.saved_settings import original_config
+from raftcore.vocabulary.migrations.scenarios import original_config
 
 CHUNK_EVENTS = 8_192
 """How many events are converted at once.

@@ -7,7 +7,8 @@ supports later ones.
 
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from io import BytesIO
+from io import SEEK_END, BytesIO
+from pathlib import Path
 from tempfile import SpooledTemporaryFile
 from typing import IO
 from zlib import crc32
@@ -21,32 +22,24 @@ from msgspec import Struct
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._version import __version__
+from raftcore.checks.reference_kv import expected_effect
 from raftcore.checks.violation import Violation
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
-from raftcore.recording.untyped_commands import check_untyped_commands
+from raftcore.recording.event_rows import EventRows
 from raftcore.recording.validation import check_actions, check_names
+from raftcore.vocabulary.commands import Append, Cas
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
-from raftcore.vocabulary.saved_settings import setting_names
-from raftcore.vocabulary.scenario import (
-    Scenario,
-    check_scenario,
-    spread_clients,
-    warn_of_changed_workload,
-    with_original_config,
+from raftcore.vocabulary.migrations.recordings import (
+    OLDEST_VERSION,
+    UNTYPED_EVENTS,
+    advice_for_unreadable,
+    migrate_recorded_scenario,
+    warn_of_untyped_commands,
 )
+from raftcore.vocabulary.scenario import Scenario, check_scenario, listed_settings
 
 FORMAT = "raftlab recording"
-VERSION = 10
-"""The version that is written. Version 8 has the same layout, but no `Completed.raised`."""
-
-_RANDOM_CLIENT_VERSION = 9
-"""Up to this version, workloads also chose clients that were busy."""
-
-_UNTYPED_VERSION = 7
-"""This version has the current layout, but its APPEND and CAS treated all values as text."""
-
-_READ_BY_0_3_0 = range(3, 8)
-"""The versions that release 0.3.0 reads. No release wrote an earlier one."""
+VERSION = 11
 
 PARQUET = b"PAR1"
 _HEADER = b"raftlab"
@@ -106,8 +99,6 @@ class Header(Struct, frozen=True, kw_only=True):
         made_with: The versions of the software that wrote the file.
         events: The number of events.
         violations: The run's violations, or None if it was not checked.
-        spreads_clients: Marks a file from after release 1.2.0, in which a workload's unlisted
-            clients are spread over the regions.
     """
 
     format: str = FORMAT
@@ -117,13 +108,11 @@ class Header(Struct, frozen=True, kw_only=True):
     now_ms: float
     events: int
     violations: tuple[Violation, ...] | None = None
-    spreads_clients: bool = True
 
 
 class _FormatAndVersion(Struct):
     format: str
     version: int
-    spreads_clients: bool = False
 
 
 def versions() -> dict[str, str]:
@@ -207,22 +196,60 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     table, header = _read(data, name)
     check_names(table, name)
     check_actions(table, header.scenario, name)
-    if header.version == _UNTYPED_VERSION:
-        check_untyped_commands(table, name)
-    if header.version <= _RANDOM_CLIENT_VERSION:
-        warn_of_changed_workload(header.scenario, name)
+    if header.version == OLDEST_VERSION:
+        events = (event for _, event in EventRows(table).events(*UNTYPED_EVENTS))
+        warn_of_untyped_commands(events, name, _effect)
     return table, header
 
 
-def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
-    if not data.startswith(PARQUET):
+def _effect(command: Append | Cas, old_value: str | None) -> tuple[bool, str | None]:
+    effect = expected_effect(command, old_value)
+    return effect.ok, effect.after
+
+
+def read_file(path: Path) -> bytes:
+    """The contents of a file, once its ends show that it is a recording. Raises FileError."""
+    with path.open("rb") as file:
+        _check_ends(file, str(path))
+        _check_footer(file, str(path))
+        file.seek(0)
+        return file.read()
+
+
+def _check_ends(file: IO[bytes], name: str) -> None:
+    if file.read(len(PARQUET)) != PARQUET:
         raise FileError(f"{name} is not a recording from this lab; recordings are Parquet files")
+    size = file.seek(0, SEEK_END)
+    file.seek(-len(PARQUET), SEEK_END)
     shortest_file_bytes = 12  # PARQUET, the length of the footer, and PARQUET again
-    if len(data) < shortest_file_bytes or not data.endswith(PARQUET):
+    if size < shortest_file_bytes or file.read() != PARQUET:
         raise FileError(
-            f"{name} is truncated: it ends after {len(data):,} bytes without the "
+            f"{name} is truncated: it ends after {size:,} bytes without the "
             f"{PARQUET.decode()} at the end of a Parquet file"
         )
+
+
+def _check_footer(file: IO[bytes], name: str) -> None:
+    """Refuse a Parquet file of another program, whose footer never names our header's key."""
+    size = file.seek(0, SEEK_END)
+    footer_end = file.seek(size - 8)  # before the footer's length and PARQUET
+    footer_bytes = int.from_bytes(file.read(4), "little")
+    if footer_bytes > footer_end:
+        raise FileError(f"{name} is damaged: its footer is longer than the file")
+    file.seek(footer_end - footer_bytes)
+    if _HEADER not in file.read(footer_bytes):
+        raise _not_ours(name)
+
+
+def _not_ours(name: str) -> FileError:
+    return FileError(
+        f"{name} is a Parquet file, but not a recording from this lab: its metadata has no "
+        f"{_HEADER.decode()!r}"
+    )
+
+
+def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
+    _check_ends(BytesIO(data), name)
     offset = _checksum_offset(data)
     is_intact = offset >= 0 and data[offset : offset + len(_BLANK_CHECKSUM)] == _checksum(
         data, offset
@@ -268,10 +295,7 @@ def _check_schema(schema: pa.Schema, name: str) -> None:
 
 def _read_header(metadata: dict[bytes, bytes], name: str, is_intact: bool) -> Header:
     if _HEADER not in metadata:
-        raise FileError(
-            f"{name} is a Parquet file, but not a recording from this lab: its metadata has no "
-            f"{_HEADER.decode()!r}"
-        )
+        raise _not_ours(name)
     header_json = metadata[_HEADER]
     try:
         kind = msgspec.json.decode(header_json, type=_FormatAndVersion)
@@ -279,24 +303,15 @@ def _read_header(metadata: dict[bytes, bytes], name: str, is_intact: bool) -> He
             raise FileError(f"{name} is damaged: {_WRONG_CHECKSUM}")
         _check_kind(kind, name)
         header = msgspec.json.decode(header_json, type=Header)
-        scenario = with_original_config(header.scenario, setting_names(header_json))
+        scenario = migrate_recorded_scenario(
+            header.scenario, listed_settings(header_json), header_json, kind.version, name
+        )
         check_scenario(scenario)
-        if scenario.config.regions and not kind.spreads_clients:
-            scenario = _with_clients_in_first_region(scenario)
     except (*UNREADABLE, ConfigError, CommandError) as error:
         raise FileError(
             f"{name} is a damaged recording: {shortened(error) if is_intact else _WRONG_CHECKSUM}"
         ) from None
     return msgspec.structs.replace(header, scenario=scenario)
-
-
-def _with_clients_in_first_region(scenario: Scenario) -> Scenario:
-    """List the clients that release 1.2.0 put in the first region, and that would now move."""
-    config = scenario.config
-    regions = dict(config.regions)
-    first_region = next(iter(regions))
-    regions[first_region] += spread_clients(scenario)
-    return msgspec.structs.replace(scenario, config=config.replace(regions=regions))
 
 
 def _check_kind(kind: _FormatAndVersion, name: str) -> None:
@@ -309,10 +324,8 @@ def _check_kind(kind: _FormatAndVersion, name: str) -> None:
             f"{name} is a recording of version {short_repr(kind.version)}, "
             f"but this lab reads version {VERSION}; load it with a newer lab"
         )
-    if kind.version < _UNTYPED_VERSION:
-        advice = "load it with release 0.3.0"
-        if kind.version not in _READ_BY_0_3_0:
-            advice = "no release reads it"
+    if kind.version < OLDEST_VERSION:
+        advice = advice_for_unreadable(kind.version)
         raise FileError(
             f"{name} is a recording of version {short_repr(kind.version)}, "
             f"but this lab reads version {VERSION}; {advice}"

@@ -2,7 +2,7 @@
 
 A run is identified by what happened in it. A release may reword a sentence, add a field, a kind of
 event or a setting, or encode data differently, so none of these counts.
-Users' files hold digests, so the results of this module must stay the same through 1.x.
+Users' files hold digests, so the results of this module must stay the same in every release.
 """
 
 import json
@@ -16,6 +16,8 @@ from msgspec.structs import fields, replace
 
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import extension_messages, messages
+from raftcore.vocabulary.actions import StartWorkload
+from raftcore.vocabulary.migrations.scenarios import CLIENTS_IN_1_X, PINNED_SETTINGS
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import Reason
 
@@ -148,14 +150,23 @@ def _has_error_text(struct: Struct) -> bool:
 
 
 def _non_default_fields(struct: Struct) -> dict[str, object]:
-    # Runs of 1.1.0 are repeated with overload protection off, so only its effects may count.
     return {
-        field.name: getattr(struct, field.name)
-        for field in _fields_of(type(struct))
-        if getattr(struct, field.name) != field.default and field.name != "overload_protection"
+        name: getattr(struct, name)
+        for name, default in _defaults_of(type(struct)).items()
+        if getattr(struct, name) != default
     }
 
 
-_fields_of = cache(fields)
+@cache
+def _defaults_of(kind: type[Struct]) -> dict[str, object]:
+    """The fields that count, each with the value that a digest leaves out."""
+    defaults = {
+        field.name: field.default for field in fields(kind) if field.name not in PINNED_SETTINGS
+    }
+    if kind is StartWorkload:
+        defaults["clients"] = CLIENTS_IN_1_X
+    return defaults
+
+
 _ENCODER = json.JSONEncoder(default=_identifying_values, sort_keys=True, check_circular=False)
 _to_json = _ENCODER.encode

@@ -416,6 +416,12 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         return code
 
     @property
+    def has_own_reads(self) -> bool:
+        """Whether custom code may answer reads in another way than the built-in Raft."""
+        has_rule = any(rule == "answer_read" for rule, _ in self._custom_rules())
+        return has_rule or bool(self.nodes) or self.server is not Server
+
+    @property
     def server_title(self) -> str:
         """The name of the server class in error messages."""
         return f"the server class {self.server.__qualname__.rpartition('<locals>.')[2]}"

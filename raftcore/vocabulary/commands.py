@@ -22,8 +22,8 @@ class ReadMode(StrEnum):
     Attributes:
         LOG: The read becomes a log entry, like a write.
         READ_INDEX: The leader first confirms with a majority that it still leads (6.4).
-        LEASE: The leader relies on clocks instead (6.4.1). This needs `Config.leader_guard`, as in
-            `PRODUCTION`; without it, the read works like READ_INDEX.
+        LEASE: The leader relies on clocks instead (6.4.1). Without a valid lease, it asks a
+            majority, as for READ_INDEX. Leases need `Config.leader_guard`.
         STALE: Any server answers from its own store, which may be out of date.
     """
 
@@ -187,6 +187,13 @@ def class_names(conjunction: str) -> str:
     """The classes of all verbs for an error message, with "and" or "or" before the last one."""
     *others, last = (kind.__name__ for kind in VERBS.values())
     return f"{', '.join(others)} {conjunction} {last}"
+
+
+def written_key(command: Command) -> str | None:
+    """The key that a built-in command may change; None for a read or a custom command."""
+    if isinstance(command, KeyCommand) and not isinstance(command, Get):
+        return command.key
+    return None
 
 
 def value_argument(command: KeyCommand) -> str | None:

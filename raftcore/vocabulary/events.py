@@ -559,7 +559,10 @@ class Acted(Event, frozen=True, gc=False, tag=True):
 
 
 class Queued(Event, frozen=True, gc=False, tag=True):
-    """A command was submitted to a client that is busy with an earlier one, so it waits there."""
+    """A command waits in its client for an earlier one to end.
+
+    That is the client's previous command, or a workload's write to the same key.
+    """
 
     client: ClientId
     sequence_num: int

@@ -112,6 +112,9 @@ HINTS = {
         'cluster.wipe("S1")  # while it is down': "wipe",
     },
     "partition()": {'cluster.partition({"S1", "S2"}, {"S3"})': "groups servers minority majority"},
+    "client()": {
+        "raftcore.Cluster(client_limit_ms=500)  # or client_retry_ms": "timeout limit retry"
+    },
     "set()": {'client.cas("x", None, 1)  # only if x is absent': "nx"},
     "set_link()": {'cluster.cut("S1", "S2")  # or set each direction': "both bidirectional"},
     "start_workload()": {"cluster.run_for(1_000)  # after it": "duration time"},

@@ -5,16 +5,15 @@ The same scenario produces the same trace, byte for byte.
 A gesture is one call or click of the user. It may take several actions, which Undo treats as one.
 """
 
-import warnings
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 
 import msgspec
-from msgspec import UNSET, Struct, UnsetType
+from msgspec import UNSET, Raw, Struct, UnsetType
 from msgspec.structs import asdict, force_setattr, replace
 
 from raftcore._support.atomic_files import save_atomically
-from raftcore._support.natural_order import natural_sort_key, sorted_naturally
+from raftcore._support.natural_order import sorted_naturally
 from raftcore._support.reprs import BriefTuple, numbered_lines, short_repr, shortened, summary
 from raftcore.vocabulary.actions import (
     ACTION_TYPES,
@@ -23,22 +22,24 @@ from raftcore.vocabulary.actions import (
     CreateServer,
     SetConfig,
     StartWorkload,
-    Submit,
     changed_config,
     check_action,
-    client_names,
     given_fields,
 )
-from raftcore.vocabulary.basic_types import ClientId, ServerId, Term, is_server_name
+from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
 from raftcore.vocabulary.config import Config, check_config
 from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
+from raftcore.vocabulary.migrations.scenarios import (
+    OLDEST_FILE_VERSION,
+    is_file_of_1_x,
+    migrate_scenario_file,
+)
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.regions import check_placement, region_of
-from raftcore.vocabulary.saved_settings import original_config, setting_names
+from raftcore.vocabulary.regions import check_placement
 from raftcore.vocabulary.scalars import as_float, int_argument
 from raftcore.vocabulary.server_names import store_plain_names
 from raftcore.vocabulary.times import is_same_time
@@ -418,63 +419,49 @@ def _read(text: bytes, name: str) -> Scenario:
             f"{name} is a damaged scenario: there is no version {short_repr(header.version)}; "
             "versions start at 1"
         )
-    if header.version < _RANDOM_CLIENT_VERSION:
+    if header.version < OLDEST_FILE_VERSION:
         raise FileError(
             f"{name} is a scenario of version {header.version}, which this lab no longer reads; "
             "load it with release 0.3.0, and save it again"
         )
     try:
         scenario = msgspec.json.decode(text, type=ScenarioFile).scenario
-        scenario = with_original_config(scenario, setting_names(text))
+        settings = listed_settings(text)
+        if is_file_of_1_x(header.version):
+            scenario = migrate_scenario_file(scenario, settings, header.version, name)
+        else:
+            scenario = _with_default_settings(scenario, settings)
         check_scenario(scenario)
     except (msgspec.ValidationError, ConfigError, CommandError) as error:
         raise FileError(f"{name} is a damaged scenario: {shortened(error)}") from None
-    if header.version == _RANDOM_CLIENT_VERSION:
-        warn_of_changed_workload(scenario, name)
     return scenario
 
 
-def with_original_config(scenario: Scenario, saved_names: Iterable[str]) -> Scenario:
-    """A decoded scenario with the Config that its run had; see `original_config`."""
-    return replace(scenario, config=original_config(scenario.config, saved_names))
+def _with_default_settings(scenario: Scenario, listed_names: Collection[str]) -> Scenario:
+    """Give the settings that a handwritten file leaves out the same defaults as `Config` does."""
+    if len(listed_names) == len(Config.__struct_fields__):
+        return scenario
+    settings = {name: getattr(scenario.config, name) for name in listed_names}
+    return replace(scenario, config=Config(**settings))
 
 
-def warn_of_changed_workload(scenario: Scenario, name: str) -> None:
-    """Warn if this scenario, from a file of 0.5.0 or earlier, has a workload with a rate."""
-    workloads = [action for action in scenario.actions if isinstance(action, StartWorkload)]
-    if any(not workload.programs for workload in workloads):
-        warnings.warn(
-            f"{name} is from release 0.5.0 or earlier, whose workloads chose clients at random. "
-            "Recorded events and tables are still right, but repeating or forking the run now "
-            "gives a different one; to get the original, use the release that saved it",
-            stacklevel=1,
-        )
+class _SettingsOfScenario(Struct):
+    config: dict[str, Raw] = {}
 
 
-def spread_clients(scenario: Scenario) -> tuple[ClientId, ...]:
-    """The unlisted clients outside the first region, which is where release 1.2.0 put them."""
-    config = scenario.config
-    if not config.regions:
-        return ()
-    clients = {action.client for action in scenario.actions if isinstance(action, Submit)}
-    for action in scenario.actions:
-        if isinstance(action, StartWorkload):
-            clients.update(client_names(action))
-    regions = dict(config.regions)
-    first_region = next(iter(regions))
-    unlisted_clients = clients.difference(*regions.values())
-    moved_clients = [name for name in unlisted_clients if region_of(config, name) != first_region]
-    return tuple(sorted(moved_clients, key=natural_sort_key))
+class ScenarioHolder(Struct):
+    """Any JSON object with a scenario, of which only the names of the settings are decoded."""
+
+    scenario: _SettingsOfScenario
+
+
+def listed_settings(text: bytes) -> Collection[str]:
+    """The settings that a scenario file or a recording's header lists."""
+    return msgspec.json.decode(text, type=ScenarioHolder).scenario.config
 
 
 FORMAT = "raftlab scenario"
-VERSION = 3
-
-_RANDOM_CLIENT_VERSION = 2
-"""The oldest version that can be read.
-
-It has the same layout as VERSION, but its workloads chose clients at random, even busy ones.
-"""
+VERSION = 4
 
 
 class _FileHeader(Struct):

@@ -190,6 +190,9 @@ def flatten_groups(servers: tuple[object, ...]) -> tuple[Address, ...]:
     return tuple(names)
 
 
+_REPAIRS = {"crash": "restart", "pause": "resume"}
+
+
 def check_server_arguments(method: str, servers: tuple[object, ...]) -> None:
     """Raise ConfigError unless a method such as `crash` got separate, different names."""
     if not servers:
@@ -199,6 +202,11 @@ def check_server_arguments(method: str, servers: tuple[object, ...]) -> None:
             raise ConfigError(
                 f"{method} takes each name as its own argument: {method}(*{short_repr(server)})"
             )
+    if method in _REPAIRS and len(servers) > 1 and as_float(servers[-1]) is not None:
+        raise ConfigError(
+            f'{method} takes only names, such as "S1", and no duration. For that, call '
+            f"{method}, then run_for({short_repr(servers[-1])}), and then {_REPAIRS[method]}"
+        )
     names = [server for server in servers if isinstance(server, str)]
     for name in names:
         if names.count(name) > 1:

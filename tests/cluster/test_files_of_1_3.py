@@ -29,7 +29,7 @@ def scripted_run(**settings: object) -> Cluster:
     )
     cluster.time_out("S1")
     cluster.client().set("city", "Tromsø")
-    cluster.start_workload(clients=2, rate=20, read_share=0.5)
+    cluster.start_workload(clients=2, rate=20, read_share=0.5, sticky_reads=True)
     cluster.run_for(1_000)
     cluster.stop_workload()
     cluster.run_for(300)

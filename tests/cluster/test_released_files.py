@@ -95,7 +95,7 @@ def test_a_link_with_code_is_refused_and_its_reader_is_named(capsys: pytest.Capt
 
 @pytest.mark.parametrize("name, verb", [("append_number", "APPEND"), ("cas_key_order", "CAS")])
 def test_a_recording_whose_commands_changed_their_meaning_loads_and_warns(name: str, verb: str):
-    with pytest.warns(UserWarning, match=rf"{verb} x.*0\.3\.0"):
+    with pytest.warns(UserWarning, match=rf"0\.3\.0.*{verb}.*'x'"):
         run = Recording.load(FILES / f"{name}.parquet")
     assert run.violations.empty
 

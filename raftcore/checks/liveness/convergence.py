@@ -11,7 +11,6 @@ in flight to one follower (`most_in_flight`).
 
 from msgspec import Struct
 
-from raftcore.explain.timing import broadcast_ms, client_round_trip_ms, round_trip_ms
 from raftcore.trace.view import LEADERSHIP, ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
@@ -19,6 +18,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.regions import farthest_client_ms
+from raftcore.vocabulary.timing import broadcast_ms, client_round_trip_ms, round_trip_ms
 
 UNCHECKED_WITH_BANDWIDTH = (
     "With bandwidth_mbps, liveness is not checked: a send queue can delay a leader or an answer "

@@ -43,11 +43,11 @@ from raftcore.explain.eligible_leaders import (
     with_actual_delays,
     with_fastest_clock,
 )
-from raftcore.explain.timing import client_round_trip_ms
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import SNAPSHOT, ClientId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.timing import client_round_trip_ms
 
 PAST_SAMPLES = 8
 """The number of moments at which the period is sampled. Nothing between them is examined."""

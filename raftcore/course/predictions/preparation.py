@@ -32,9 +32,9 @@ from raftcore.course.predictions.situations import (
     require_no_leader,
 )
 from raftcore.explain.eligible_leaders import with_actual_delays
-from raftcore.explain.timing import timeouts_differ, timing_problem
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.timing import timeouts_differ, timing_problem
 from raftcore.vocabulary.wording import join_with_and
 
 HEARTBEAT_BYTES = 40

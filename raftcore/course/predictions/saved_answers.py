@@ -22,12 +22,13 @@ from raftcore.vocabulary.errors import (
     FileError,
     RaftLabError,
 )
+from raftcore.vocabulary.migrations.scenarios import migrate_answered_scenario, without_any_pins
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.saved_settings import ScenarioHolder
-from raftcore.vocabulary.scenario import Scenario, check_scenario, with_original_config
+from raftcore.vocabulary.scenario import Scenario, ScenarioHolder, check_scenario
 
 FORMAT = "raftlab predictions"
+VERSION = 2
 FILE_NAME = "predictions.json"
 """The name of the file, in the folder of the notebook."""
 
@@ -74,10 +75,13 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         """
         if self.student and self.student == prediction.student:
             return self.question == prediction.question.text
-        if (self.question, self.scenario) != (prediction.question.text, prediction.scenario):
+        if self.question != prediction.question.text or not self._has_scenario(prediction):
             return False
         is_same_cell = cell != "" and self.cell == cell
         return self.at_ms == prediction.at_ms or is_same_cell
+
+    def _has_scenario(self, prediction: Prediction) -> bool:
+        return without_any_pins(self.scenario) == without_any_pins(prediction.scenario)
 
     def why_outdated(self, prediction: Prediction) -> str:
         """How the question has changed since this answer; "" if it hasn't, or this is right."""
@@ -106,7 +110,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         """
         if self.student:
             prediction = Prediction(self.question, student=self.student)
-            if (prediction.scenario, prediction.at_ms) != (self.scenario, self.at_ms):
+            if not self._has_scenario(prediction) or prediction.at_ms != self.at_ms:
                 raise ControlError(
                     f"the saved answer is for a different situation than {self.student} gets now; "
                     "answer again"
@@ -125,7 +129,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
 
 class AnswerFile(Struct, kw_only=True):
     format: str = FORMAT
-    version: int = 1
+    version: int = VERSION
     answers: tuple[SavedAnswer, ...] = ()
 
 
@@ -145,7 +149,9 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
         holders = msgspec.json.decode(text, type=_SettingsOfAnswers).answers
         answers = []
         for answer, holder in zip(file.answers, holders, strict=True):
-            scenario = with_original_config(answer.scenario, holder.scenario.config)
+            scenario = migrate_answered_scenario(
+                answer.scenario, holder.scenario.config, file.version
+            )
             check_scenario(scenario)
             answers.append(msgspec.structs.replace(answer, scenario=scenario))
     except FileNotFoundError:
@@ -154,10 +160,10 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
         raise FileError(
             f"{path} does not contain answers to predictions, or is damaged: {shortened(error)}"
         ) from None
-    if file.format != FORMAT or file.version != 1:
+    if file.format != FORMAT or not 1 <= file.version <= VERSION:
         raise FileError(
             f"{path} has the format {file.format!r}, version {file.version}; "
-            f"this lab reads {FORMAT!r}, version 1"
+            f"this lab reads {FORMAT!r}, up to version {VERSION}"
         )
     return tuple(answers)
 

@@ -26,7 +26,7 @@ NODE_MODULES = (
     *("vocabulary/link_state", "vocabulary/membership", "vocabulary/node_format"),
     *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/server_names"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
-    *("vocabulary/regions", "_support/natural_order"),
+    *("vocabulary/regions", "vocabulary/timing", "_support/natural_order"),
     *("_support/console", "_support/reprs", "_support/source_lines"),
     *("course/project/python_loader", "course/submissions/project_runner"),
 )

@@ -13,11 +13,11 @@ from random import Random
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.explain.timing import broadcast_ms
 from raftcore.fuzz.runs.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.runs.random_run import random_config
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import SERVER_CLASS
+from raftcore.vocabulary.timing import broadcast_ms
 
 LEADER_PROTECTIONS = ("pre_vote", "check_quorum", "leader_guard")
 """The settings that protect a leader. Without them, elections are frequent."""

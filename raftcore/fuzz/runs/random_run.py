@@ -17,7 +17,6 @@ from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.cluster.scripting import run_until_view
 from raftcore.explain.eligible_leaders import guarantees_leader
-from raftcore.explain.timing import broadcast_ms
 from raftcore.fuzz.runs.fault_injector import WRITERS, FaultInjector
 from raftcore.fuzz.runs.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.runs.initial_logs import random_logs
@@ -33,6 +32,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.regions import placed_servers
 from raftcore.vocabulary.scenario import SMALL_CLUSTER
+from raftcore.vocabulary.timing import broadcast_ms
 
 STEPS_PER_RUN = 60
 """Random actions in one run."""

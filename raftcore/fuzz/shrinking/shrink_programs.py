@@ -25,7 +25,14 @@ from raftcore.fuzz.shrinking.simplifications import (
     with_usual_settings,
 )
 from raftcore.fuzz.termination import stuck_since_ms
-from raftcore.vocabulary.actions import Action, Partition, SetLink, StartWorkload, client_names
+from raftcore.vocabulary.actions import (
+    Action,
+    Partition,
+    SetLink,
+    StartWorkload,
+    client_count,
+    client_names,
+)
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.wording import counted
@@ -183,7 +190,7 @@ def _without_one_client(scenario: Scenario, random: Random) -> Scenario:
     The faults that named the removed client then hit another one.
     """
     workload = programs_in(scenario)
-    if workload is None or workload.clients <= len(workload.programs or ()):
+    if workload is None or client_count(workload) <= len(workload.programs or ()):
         return scenario
     *remaining_clients, removed_client = client_names(workload)
     new_names = {removed_client: random.choice(remaining_clients)}

@@ -25,7 +25,6 @@ from raftcore.checks.liveness.convergence import (
     snapshot_ms,
     still_catches_up,
 )
-from raftcore.explain.timing import broadcast_ms
 from raftcore.trace.fold import apply_event, empty_view
 from raftcore.trace.view import OperationView, ServerView, SessionView
 from raftcore.vocabulary.basic_types import LEADER
@@ -33,6 +32,7 @@ from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed, SnapshotTaken
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.timing import broadcast_ms
 
 TWICE_MS = 12 * 20 + 8 * 2  # twelve messages and eight syncs
 

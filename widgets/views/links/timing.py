@@ -1,8 +1,8 @@
 """The timing requirement of §5.6 in words."""
 
 from raftcore.explain.short_timers import timer_note
-from raftcore.explain.timing import round_trip_ms
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.timing import round_trip_ms
 
 MIN_RATIO = 3.0
 """An election timeout shorter than this many round trips leaves little time for an election."""

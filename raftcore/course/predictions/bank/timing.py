@@ -26,12 +26,12 @@ from raftcore.course.predictions.situations import (
     pre_vote_text,
     require,
 )
-from raftcore.explain.timing import timing_problem
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.events import MessageDropped, RoleChanged
 from raftcore.vocabulary.scenario import SMALL_CLUSTER
+from raftcore.vocabulary.timing import timing_problem
 
 RUNS = 9
 """The number of runs from which a median is computed."""

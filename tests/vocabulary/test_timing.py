@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config
 from raftcore.explain.election import why_no_leader
-from raftcore.explain.timing import timing_problem
+from raftcore.vocabulary.timing import timing_problem
 
 LATE_VOTES = (
     "Votes may take 202 ms to arrive, but the shortest election timeout is 150 ms, "

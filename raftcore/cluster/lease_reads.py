@@ -1,0 +1,34 @@
+"""Refuses to measure lease reads in a cluster that has no leases.
+
+A leader without a lease asks a majority, so such a read is safe, but it is a ReadIndex read under
+another name. Only the calls that wait for a read or start a workload are refused. Hunts submit such
+reads on purpose, and a replay repeats whatever its scenario holds.
+"""
+
+from raftcore.cluster.world import SimWorld
+from raftcore.vocabulary.actions import Action, StartWorkload, read_modes
+from raftcore.vocabulary.commands import Command, Get, ReadMode
+from raftcore.vocabulary.errors import ConfigError
+
+
+def check_leases_of_command(world: SimWorld, command: Command) -> None:
+    """Raise ConfigError if this is a lease read, and there are no leases."""
+    if isinstance(command, Get) and (command.mode or world.config.reads) is ReadMode.LEASE:
+        _require_leases(world)
+
+
+def check_leases_of_workload(world: SimWorld, action: Action) -> None:
+    """Raise ConfigError if this starts a workload with lease reads, and there are no leases."""
+    if isinstance(action, StartWorkload) and ReadMode.LEASE in read_modes(action, world.config):
+        _require_leases(world)
+
+
+def _require_leases(world: SimWorld) -> None:
+    # Another Raft, or the user's own rule, decides for itself how it answers reads.
+    if world.config.leader_guard or world.rules.has_own_reads:
+        return
+    raise ConfigError(
+        "this cluster has no leases, so a lease read would only be a ReadIndex read. Leases need "
+        "leader stickiness (thesis 6.4.1): start with Cluster(leader_guard=True) or "
+        "Cluster(config=PRODUCTION), or read in another mode"
+    )

@@ -1,0 +1,16 @@
+"""All that the lab knows about the files of earlier releases, so that they open whole.
+
+A loader checks the format, decodes today's structs, and passes them here with the file's version.
+The simulation knows nothing of versions: a migration sets the settings that repeat the saved run.
+
+| release | recording | scenario file | answers | link |
+| ------- | --------- | ------------- | ------- | ---- |
+| 0.3.0   | 7         | 2             | 1       | 1    |
+| 0.4.0   | 8         | 2             | 1       | 1    |
+| 0.5.0   | 9         | 2             | 1       | 1    |
+| 1.x     | 10        | 3             | 1       | 1    |
+| 2.0.0   | 11        | 4             | 2       | 2    |
+
+Raise a format's version whenever an older release could not read its files, or would repeat them
+differently. The releases 1.x did not, so their files are told apart by the settings that they list.
+"""

@@ -1,0 +1,88 @@
+"""Files that 1.7.0 wrote with its defaults repeat their runs. Never regenerate them.
+
+Each run relies on one default that is different now; its name says which.
+"""
+
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from raftcore import Cluster, Config, Recording, Scenario, diff
+from raftcore.actions import StartWorkload
+from raftcore.cluster import shared_run
+from raftcore.course.predictions import saved_answers
+from raftcore.recording import parquet_file
+from raftcore.vocabulary import scenario
+from raftcore.vocabulary.actions import ACTION_TYPES
+
+FILES = Path(__file__).parent / "written_by_1.7.0" / "defaults"
+RUNS = sorted(path.stem for path in FILES.glob("*.parquet"))
+LINKS = sorted(path.name.removesuffix("_link.txt") for path in FILES.glob("*_link.txt"))
+
+pytestmark = pytest.mark.filterwarnings("ignore:Some timers are too short")  # in far_regions
+
+
+def deposit(store, account: str, amount: int):
+    store[account] = store.get(account, 0) + amount
+
+
+async def reader(client):
+    await client.set("order:1", 1)
+    for _ in range(4):
+        await client.get("order:1", mode="stale")
+
+
+def repeat(saved: Scenario, until_ms: float) -> Cluster:
+    commands = [deposit] if saved.commands else None
+    cluster = Cluster.from_scenario(saved, commands=commands, workload=[reader])
+    cluster.run_to(until_ms)
+    return cluster
+
+
+def test_all_runs_are_there():
+    assert (len(RUNS), len(LINKS)) == (10, 8)
+
+
+@pytest.mark.parametrize("name", RUNS)
+def test_a_scenario_file_repeats_its_recording_also_after_saving_both_again(name: str, tmp_path):
+    run = Recording.load(FILES / f"{name}.parquet")
+    saved = Scenario.load(FILES / f"{name}.json")
+    assert saved == run.scenario
+    assert diff(repeat(saved, run.now_ms), run) is None
+
+    run.save(tmp_path / "run.parquet")
+    assert Recording.load(tmp_path / "run.parquet").scenario == saved
+    assert Scenario.from_json(saved.to_json()) == saved
+
+
+@pytest.mark.parametrize("name", LINKS)
+def test_a_link_repeats_its_run_also_after_sharing_it_again(name: str):
+    run = Recording.load(FILES / f"{name}.parquet")
+    cluster = Cluster.from_url((FILES / f"{name}_link.txt").read_text(encoding="utf-8"))
+    assert diff(cluster, run) is None
+    assert diff(Cluster.from_url(cluster.to_url("https://example.org")), run) is None
+
+
+@pytest.mark.parametrize("name", ["far_regions", "overwritten_keys", "stale_reads", "heartbeat"])
+def test_the_code_for_an_old_run_repeats_it(name: str):
+    run = Recording.load(FILES / f"{name}.parquet")
+    namespace: dict = {}
+    exec(repeat(run.scenario, run.now_ms).as_code(), namespace)
+    assert diff(namespace["cluster"], run) is None
+
+
+def test_a_handwritten_file_keeps_the_defaults_of_its_version():
+    text = """{"format": "raftlab scenario", "version": 3, "scenario": {"size": 1, "seed": 1,
+        "config": {"reads": "lease"},
+        "actions": [{"type": "StartWorkload", "at_ms": 0, "rate": 500}]}}"""
+    saved = Scenario.from_json(text)
+    assert saved.config == Config(reads="lease", leader_guard=False)
+    assert saved.actions == (StartWorkload(0, clients=10, rate=500),)
+
+
+def test_a_new_setting_or_field_of_an_action_needs_new_versions():
+    """An older release refuses fields that it does not know, and must be able to say why."""
+    field_count = sum(len(msgspec.structs.fields(kind)) for kind in (Config, *ACTION_TYPES))
+    versions = [scenario.VERSION, parquet_file.VERSION, saved_answers.VERSION, shared_run.VERSION]
+    assert (field_count, versions) == (118, [4, 11, 2, 2])

@@ -1,6 +1,6 @@
 """Exports client histories in Jepsen's format.
 
-Jepsen's checkers read EDN, Clojure's data notation. Each call and each outcome is one map, such as
+Jepsen writes EDN, Clojure's data notation. Each call and each outcome is one map, such as
 `{:process 0, :type :invoke, :f :put, :key "x", :value "1", :time 0}`. The type `:info` means that
 the outcome is unknown. Values arrive here in the store's encoding, as text that shows their type.
 """
@@ -44,10 +44,9 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
     as a new process, whose number is higher by the number of clients. In a live run, a second
     client of the same name also becomes a new process, since a process has one call at a time.
 
-    Reads that `ClientHistory` marks as stale are left out. `:result` is the value in the answer to
-    an append, a failed compare-and-set or a custom command.
+    `:result` is the value in the answer to an append, a failed compare-and-set or a custom command.
     """
-    events = _without_stale_reads(rows, ClientHistory(server_ids, config))
+    events = _calls_and_outcomes(rows, ClientHistory(server_ids, config))
     clients = sorted({event.client for event in events}, key=natural_sort_key)
     processes = {client: number for number, client in enumerate(clients)}
     # Other checkers append by joining strings, so the values of these keys lose their types.
@@ -97,8 +96,8 @@ def _is_answer(event: ev.Invoked | ev.Completed) -> bool:
     return type(event) is ev.Completed and event.ok is not None
 
 
-def _without_stale_reads(rows: EventRows, history: ClientHistory) -> list[Any]:
-    """The calls and outcomes of all operations that are not stale, in order.
+def _calls_and_outcomes(rows: EventRows, history: ClientHistory) -> list[Any]:
+    """The calls and outcomes of all operations, in order.
 
     `history` starts empty, and is filled here. It turns the events into operations, each of which
     is a call with its outcome. Commands that were in the logs before the run began come first.
@@ -106,15 +105,7 @@ def _without_stale_reads(rows: EventRows, history: ClientHistory) -> list[Any]:
     events = [event for _, event in rows.events(*ClientHistory.EVENT_TYPES)]
     history.absorb(events)
     operations = history.first(len(history))  # all of them
-    # An operation's `began` is the position of its call in `events`.
-    stale_calls = [events[int(operation.began)] for operation in operations if operation.stale]
-    stale_ids = {(event.client, event.sequence_num) for event in stale_calls}
-    client_events = [
-        event
-        for event in events
-        if isinstance(event, ev.Invoked | ev.Completed)
-        and (event.client, event.sequence_num) not in stale_ids
-    ]
+    client_events = [event for event in events if isinstance(event, ev.Invoked | ev.Completed)]
     return [*_earlier_commands(operations), *client_events]
 
 

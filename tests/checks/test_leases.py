@@ -100,7 +100,7 @@ def test_lease_reads_are_not_checked_while_clocks_differ_too_much(
     read = history(cluster)[-1]
     assert (read.command, read.value, read.stale) == (Get("x"), None, True)
     said = verdicts(cluster, tmp_path)
-    assert said == dict.fromkeys(said, True)
+    assert said == dict.fromkeys(said, True) | {"EDN": False}
 
 
 @pytest.mark.slow

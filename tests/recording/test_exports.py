@@ -15,7 +15,7 @@ from helpers.strategies import values
 from hypothesis import given
 from msgspec.structs import replace
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.checks.linearizability import Operation, Verdict, check, history
 from raftcore.recording.exports import edn_text
 from raftcore.recording.table_schemas import TABLES
@@ -40,16 +40,7 @@ def edn_of(cluster: Cluster, folder) -> list[dict]:
 @every_run
 def test_the_history_has_each_call_and_each_outcome(seed, tmp_path):
     cluster = run_of(seed)
-    stale = [
-        cluster.trace[int(operation.began)] for operation in history(cluster) if operation.stale
-    ]
-    left_out = {(event.client, event.sequence_num) for event in stale}
-    told = [
-        other
-        for other in cluster.trace
-        if isinstance(other, Invoked | Completed)
-        and (other.client, other.sequence_num) not in left_out
-    ]
+    told = [event for event in cluster.trace if isinstance(event, Invoked | Completed)]
     kinds = {True: ":ok", False: ":fail", None: ":info"}
     verbs = {Set: ":put", Append: ":append", Get: ":get", Cas: ":cas"}
     lines = edn_of(cluster, tmp_path)
@@ -100,15 +91,14 @@ def evidence(operations: tuple[Operation, ...], client: Callable[[str], object])
     """What a history and its file have in common: clients are named anew there, and positions are
     numbered anew.
     """
-    kept = [operation for operation in operations if not operation.stale]
     moments = sorted(
-        {moment for kept_snapshot in kept for moment in (kept_snapshot.began, kept_snapshot.ended)}
+        {moment for operation in operations for moment in (operation.began, operation.ended)}
     )
     asked = [
-        replace(kept_snapshot.command, mode=None)
-        if isinstance(kept_snapshot.command, Get)
-        else kept_snapshot.command
-        for kept_snapshot in kept
+        replace(operation.command, mode=None)
+        if isinstance(operation.command, Get)
+        else operation.command
+        for operation in operations
     ]
     return [
         (
@@ -119,7 +109,7 @@ def evidence(operations: tuple[Operation, ...], client: Callable[[str], object])
             operation.ok,
             operation.value,
         )
-        for operation, command in zip(kept, asked, strict=True)
+        for operation, command in zip(operations, asked, strict=True)
     ]
 
 
@@ -128,14 +118,19 @@ def test_an_exported_history_can_be_read(seed, tmp_path):
     cluster = run_of(seed)
     cluster.recording.to_edn(tmp_path / "history.edn")
     clients = sorted(
-        {operation.client for operation in history(cluster) if not operation.stale},
+        {operation.client for operation in history(cluster)},
         key=lambda name: int(name[1:]),
     )
     read = read_edn(tmp_path / "history.edn")
     assert evidence(read, lambda process: int(process) % len(clients)) == evidence(
         history(cluster), clients.index
     )
-    assert check(read).verdict is check(history(cluster)).verdict is Verdict.LINEARIZABLE
+    guaranteed_operations = [
+        exported
+        for exported, operation in zip(read, history(cluster), strict=True)
+        if not operation.stale
+    ]
+    assert check(guaranteed_operations).verdict is Verdict.LINEARIZABLE
 
 
 def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
@@ -160,7 +155,7 @@ def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
 @pytest.mark.parametrize(
     "reads, command", [(ReadMode.READ_INDEX, "GET x STALE"), (ReadMode.STALE, "GET x")]
 )
-def test_stale_reads_are_left_out(reads, command, tmp_path):
+def test_a_stale_read_is_exported_with_its_old_value(reads, command, tmp_path):
     cluster = Cluster(size=3, seed=7, config=Config(reads=reads))
     cluster.client("C1").set("x", 1)
     far = next(name for name in cluster.server_ids if name != cluster.leader)
@@ -170,7 +165,18 @@ def test_stale_reads_are_left_out(reads, command, tmp_path):
     cluster.submit(command, client="C2", through=far)
     cluster.run_for(500)
     assert (history(cluster)[-1].value, history(cluster)[-1].stale) == ("1", True)
-    assert [line[":f"] for line in edn_of(cluster, tmp_path)] == [":put"] * 4
+    lines = edn_of(cluster, tmp_path)
+    assert [line[":f"] for line in lines] == [":put"] * 4 + [":get"] * 2
+    assert lines[-1][":value"] == "1"
+
+
+@pytest.mark.parametrize("reads", ReadMode)
+def test_reads_are_exported_in_every_mode(reads, tmp_path):
+    cluster = Cluster(size=3, seed=7, config=PRODUCTION.replace(reads=reads))
+    cluster.client().set("x", 1)
+    cluster.set_clock_rate("S1", 0.5)  # so that leases are not safe
+    cluster.client().get("x")
+    assert [line[":f"] for line in edn_of(cluster, tmp_path)] == [":put", ":put", ":get", ":get"]
 
 
 @given(values)

@@ -42,6 +42,7 @@ from raftcore.course.project import PARTS
 from raftcore.course.submissions.outcome import Outcome
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.file_sizes import check_file_size
 
 
 def add_commands(commands: Subcommands) -> None:
@@ -118,14 +119,18 @@ def _describe_assignment(command: argparse.ArgumentParser) -> None:
 
 
 def handout(args: argparse.Namespace) -> int:
-    """Write the handout. Raises ConfigError and OSError."""
+    """Write the handout. Raises ConfigError, FileError and OSError."""
     write_handout(load_course(args.course), args.output, args.assignment)
     sys.stdout.write(f"The handout is in {args.output}. Its README.md tells students what to do.\n")
     return 0
 
 
 def write_assignment(args: argparse.Namespace) -> int:
-    """Write the teacher's notebook. Returns 2 if the given one can't be graded."""
+    """Write the teacher's notebook. Returns 2 if the given one can't be graded.
+
+    Raises FileError and OSError.
+    """
+    check_file_size(args.notebook, "a notebook", b'"cells"')
     try:
         notebook = NOTEBOOKS[args.system](json.loads(args.notebook.read_text(encoding="utf-8")))
         contents = notebook_bytes(notebook)
@@ -140,7 +145,7 @@ def write_assignment(args: argparse.Namespace) -> int:
 def grade(args: argparse.Namespace) -> int:
     """Run `grade`. Returns 0, 1 if something is not graded, or 130 after an interrupt.
 
-    Raises ConfigError, GraderError and OSError.
+    Raises ConfigError, FileError, GraderError and OSError.
     """
     try:
         with TemporaryDirectory(prefix="raft-submissions-") as name:

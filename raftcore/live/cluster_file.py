@@ -28,6 +28,7 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId, is_server_name
 from raftcore.vocabulary.config import PRODUCTION, Config, check_config
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
 from raftcore.vocabulary.events import Crashed, Halted
+from raftcore.vocabulary.file_sizes import check_file_size
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.scenario import SMALL_CLUSTER, Scenario
@@ -337,6 +338,7 @@ def open_cluster(path: str | Path) -> DataDirectory:
     """
     folder = check_path(path).absolute()
     try:
+        check_file_size(folder / FILE_NAME, "a cluster file")
         text = (folder / FILE_NAME).read_bytes()
     except FileNotFoundError:
         raise ConfigError(

@@ -7,7 +7,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from raftcore.live.trace_writer import decode_events
-from raftcore.vocabulary.basic_types import Address, ServerId
+from raftcore.vocabulary.basic_types import Address, ServerId, is_server_name
 from raftcore.vocabulary.events import (
     Crashed,
     Event,
@@ -72,7 +72,8 @@ class TraceMerger:
         That time must be in the past, so that the files have all the events before it.
         """
         for path in sorted(self._folder.glob("*.trace")):
-            self._files.setdefault(path, _File(path)).read_more()
+            if path.stem == "clients" or is_server_name(path.stem):  # other programs trace too
+                self._files.setdefault(path, _File(path)).read_more()
         while file := self._next_file(until_ms):
             event = file.events.popleft()
             self._now_ms = max(self._now_ms, event.at_ms)

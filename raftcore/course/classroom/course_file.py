@@ -43,6 +43,7 @@ from raftcore.course.predictions import QUESTIONS
 from raftcore.course.project import PARTS
 from raftcore.course.project.parts import weights_of
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.file_sizes import check_file_size
 
 FOLDER_NAME = re.compile(r"\w([\w .@+'-]{0,98}\w)?")
 """Matches a valid id, group name or assignment name. Each of these becomes a folder's name."""
@@ -148,7 +149,8 @@ class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
 
 
 def load_course(path: Path) -> Course:
-    """Read and check the file, and run its modules. Raises ConfigError and OSError."""
+    """Read and check the file, and run its modules. Raises ConfigError, FileError and OSError."""
+    check_file_size(path, "a course file")
     try:
         course = _decode(tomllib.loads(path.read_text(encoding="utf-8-sig")))
         modules = tuple((path.parent / name).resolve() for name in course.modules)
@@ -289,7 +291,7 @@ def _first_duplicate(names: Iterable[str]) -> str:
 
 @cache
 def load_modules(paths: tuple[Path, ...]) -> None:
-    """Run the teacher's modules, once in each process. Raises ConfigError.
+    """Run the teacher's modules, once in each process. Raises ConfigError and FileError.
 
     They add to EXERCISES, QUESTIONS and CHALLENGES. A module may import the ones before it.
     """
@@ -301,6 +303,7 @@ def load_modules(paths: tuple[Path, ...]) -> None:
                 f"{path} is not a usable module; name a Python file next to the course file, such "
                 'as "our_tasks.py", whose name is not that of a Python module'
             )
+        check_file_size(path, "a Python module")
         module = module_from_spec(spec)
         sys.modules[path.stem] = module
         try:

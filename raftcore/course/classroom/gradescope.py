@@ -7,6 +7,7 @@ import msgspec
 from msgspec import Struct
 
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.file_sizes import check_file_size
 
 EXPORT = re.compile(r"assignment_\d+_export")
 SUBMISSION = re.compile(r"submission_\d+")
@@ -26,9 +27,10 @@ class _Submission(Struct, rename=":{}".format):
 
 
 def read_submitters(export: Path) -> dict[str, list[Submitter]]:
-    """The submitters by the name of their folder. Raises ConfigError and OSError."""
+    """The submitters by the name of their folder. Raises ConfigError, FileError and OSError."""
     import yaml  # type: ignore[import-untyped]  # noqa: PLC0415  autograders don't install it
 
+    check_file_size(export / METADATA, "Gradescope's list of submissions", b"submission_")
     advice = "use Export Submissions of a programming assignment in Gradescope"
     try:
         # some exports have document markers between the submissions

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import TypeAlias
 
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.file_sizes import check_file_size
 
 Row: TypeAlias = dict[str, str]
 
@@ -34,7 +35,8 @@ NOT_STUDENTS = ("Points Possible", "Student, Test", "Test Student")
 
 
 def read_roster(path: Path) -> list[tuple[str, Row]]:
-    """Each student's id and row. Raises ConfigError and OSError."""
+    """Each student's id and row. Raises ConfigError, FileError and OSError."""
+    check_file_size(path, "a roster")
     try:
         text = path.read_text(encoding="utf-8-sig")
         header = text.partition("\n")[0]

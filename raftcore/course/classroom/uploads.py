@@ -24,6 +24,7 @@ from raftcore.course.classroom.gradescope import EXPORT, METADATA, SUBMISSION, r
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.project.project_files import DEFINES_RAFT
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.file_sizes import SMALL_BYTES
 
 Files: TypeAlias = dict[str, Path]
 """The files of a student, by the paths that they had on the student's computer."""
@@ -287,6 +288,7 @@ def _is_whole_class(files: Files, assignment: Assignment) -> bool:
         file.suffix
         for file in files.values()
         if file.suffix in solution_patterns
+        and file.stat().st_size <= SMALL_BYTES
         and solution_patterns[file.suffix].search(file.read_bytes())
     )
     archive_count = sum(part.endswith(ARCHIVES) for part in parts)

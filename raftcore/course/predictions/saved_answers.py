@@ -22,6 +22,7 @@ from raftcore.vocabulary.errors import (
     FileError,
     RaftLabError,
 )
+from raftcore.vocabulary.file_sizes import check_file_size
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.saved_settings import ScenarioHolder
@@ -124,7 +125,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
 
 
 class AnswerFile(Struct, kw_only=True):
-    format: str = FORMAT
+    format: str
     version: int = 1
     answers: tuple[SavedAnswer, ...] = ()
 
@@ -140,7 +141,11 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
     """
     checked_path = check_path(path)
     try:
+        check_file_size(checked_path, "a file of answers", FORMAT.encode())
         text = checked_path.read_bytes()
+    except FileNotFoundError:
+        return ()
+    try:
         file = msgspec.json.decode(text, type=AnswerFile)
         holders = msgspec.json.decode(text, type=_SettingsOfAnswers).answers
         answers = []
@@ -148,8 +153,6 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
             scenario = with_original_config(answer.scenario, holder.scenario.config)
             check_scenario(scenario)
             answers.append(msgspec.structs.replace(answer, scenario=scenario))
-    except FileNotFoundError:
-        return ()
     except (*UNREADABLE, RaftLabError) as error:
         raise FileError(
             f"{path} does not contain answers to predictions, or is damaged: {shortened(error)}"
@@ -182,7 +185,7 @@ def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> Non
         was_right=prediction.is_right,
     )
     text = msgspec.json.format(
-        msgspec.json.encode(AnswerFile(answers=(*other_answers, answer))), indent=1
+        msgspec.json.encode(AnswerFile(format=FORMAT, answers=(*other_answers, answer))), indent=1
     )
     save_atomically(check_path(path), lambda file: file.write_bytes(text))
 

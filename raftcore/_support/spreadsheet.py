@@ -1,4 +1,8 @@
-"""Writes tables for spreadsheets."""
+"""Writes tables in which a spreadsheet finds no formula.
+
+A spreadsheet that expects another separator ignores our quotes, and splits a cell at each
+semicolon, tab or line break. So a formula can begin after any separator within a cell.
+"""
 
 import csv
 import re
@@ -10,31 +14,35 @@ from raftcore._support.printable import printable
 ENCODING = "utf-8-sig"
 """Includes the byte order mark that Excel needs to recognise UTF-8."""
 
-_NEEDS_APOSTROPHE = re.compile(r"(?![+-][0-9]+(\.[0-9]+)?(e[+-]?[0-9]+)?\Z)(\s*[=+@-]|['\t\r])")
-"""Matches the start of a formula, or an apostrophe, but not a signed number."""
+_NUMBER = r"[+-][0-9]+(?:\.[0-9]+)?(?:e[+-]?[0-9]+)?"
+_SIGN = r"[=+@＝＋＠－-]"
+_BLANK = r"(?![\t\r\n])[\s\x00-\x1f]"
+"""A character that a spreadsheet may skip before a formula, and that is not a separator."""
 
-_BEFORE_INNER_FORMULA = re.compile(r'[,;](?=[ "]*[=+@-])')
-"""Matches a separator within a cell that is followed by the start of a formula."""
+_NEEDS_APOSTROPHE = re.compile(
+    rf"""
+    \A (?! {_NUMBER} \Z ) (?= ['\t\r] | (?:{_BLANK})* {_SIGN} )
+    | (?: [;\t\r\n] | , (?! {_NUMBER} (?: [,\]] | \Z ) ) )  # a list of numbers stays as it is
+      (?= ' | (?: {_BLANK} | " )* {_SIGN} )
+    """,
+    re.VERBOSE,
+)
+"""Matches the start of a cell, or a separator, if a formula or an apostrophe follows."""
 
 
 def rows_as_csv(rows: Iterable[Iterable[str | int]]) -> bytes:
     """The contents of a CSV file with these rows."""
     text = StringIO(newline="")
-    csv.writer(text).writerows([_safe_cell(cell) for cell in row] for row in rows)
+    csv.writer(text).writerows([escape_formulas(printable(cell)) for cell in row] for row in rows)
     return text.getvalue().encode(ENCODING)
 
 
-def _safe_cell(cell: str | int) -> str | int:
-    """Escape formulas, also where a spreadsheet with another separator would split the cell."""
-    return escape_formula(_BEFORE_INNER_FORMULA.sub(r"\g<0>'", printable(cell)))
+def escape_formulas(cell: str) -> str:
+    """Put an apostrophe before each part of a cell that a spreadsheet could take for a formula.
 
+    A part that starts with an apostrophe gets one too, so that the escaping can be undone.
 
-def escape_formula(cell: str | int) -> str | int:
-    """Put an apostrophe before a cell that a spreadsheet would take for a formula.
-
-    A cell that starts with an apostrophe gets one too, so that the escaping can be undone.
-
-    >>> escape_formula("=1+1"), escape_formula("-1"), escape_formula("-1+A1"), escape_formula("'a")
-    ("'=1+1", '-1', "'-1+A1", "''a")
+    >>> [escape_formulas(cell) for cell in ("=1+1", "a;=1+1", "-1", "-1+A1", "'a")]
+    ["'=1+1", "a;'=1+1", '-1', "'-1+A1", "''a"]
     """
-    return f"'{cell}" if isinstance(cell, str) and _NEEDS_APOSTROPHE.match(cell) else cell
+    return _NEEDS_APOSTROPHE.sub(r"\g<0>'", cell)

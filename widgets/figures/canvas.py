@@ -8,6 +8,7 @@ import numpy as np
 import plotly.graph_objects as go
 from numpy.typing import NDArray
 
+from raftcore._support.printable import printable
 from widgets.palette import LINE_COLOURS
 
 Figure: TypeAlias = Any  # plotly has no types
@@ -93,13 +94,14 @@ def canvas(traces: list[Any], title: str, note: str = "", **layout: Any) -> Figu
 
     Args:
         traces: The plotly traces.
-        title: Only a few words, since plotly cuts off what does not fit.
+        title: Plain text of only a few words, since plotly cuts off what does not fit.
         note: Plain text of any length, which is wrapped below the title.
         **layout: Plotly's layout properties. A height includes the title and the note.
     """
     lines = [plain(line) for part in note.splitlines() for line in wrap(part, NOTE_CHARACTERS)]
     # Each line ends with a break, since plotly places a subtitle without one too low.
-    heading = {"text": title, "subtitle": {"text": "".join(f"{line}<br>" for line in lines)}}
+    subtitle = {"text": "".join(f"{line}<br>" for line in lines)}
+    heading = {"text": plain(title), "subtitle": subtitle}
     figure = go.Figure(traces, {"template": TEMPLATE, "title": heading, "showlegend": False})
     return figure.update_layout({"margin_t": 40 + NOTE_PX * len(lines), **layout})
 
@@ -107,7 +109,7 @@ def canvas(traces: list[Any], title: str, note: str = "", **layout: Any) -> Figu
 def empty(message: str) -> Figure:
     """A figure that only says why there is nothing to show."""
     note = {
-        "text": message,
+        "text": plain(message),
         "showarrow": False,
         "xref": "paper",
         "yref": "paper",
@@ -120,5 +122,10 @@ def empty(message: str) -> Figure:
 
 
 def plain(text: str) -> str:
-    """The text escaped for plotly, which interprets tags, entities and TeX."""
-    return escape(text, quote=False).replace("$", "&#36;")
+    r"""The text escaped for plotly, which interprets tags, entities, TeX and %{templates}.
+
+    >>> plain("<b>\n$5")
+    '&lt;b&gt;<br>&#36;5'
+    """
+    lines = (escape(printable(line), quote=False) for line in text.split("\n"))
+    return "<br>".join(lines).replace("$", "&#36;").replace("%{", "&#37;{")

@@ -12,6 +12,7 @@ from typing import ClassVar, TypeAlias
 import numpy as np
 import pandas as pd
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
@@ -116,7 +117,8 @@ class Lines(Panel):
 
     def table(self, _view: ClusterView) -> pd.DataFrame:
         columns = {name: [value for _, value in line] for name, line in self._lines().items()}
-        return pd.DataFrame({"at_ms": [sample.at_ms for sample in self.samples]} | columns)
+        times = pd.DataFrame({"at_ms": [sample.at_ms for sample in self.samples]})
+        return pd.concat([times, pd.DataFrame(columns)], axis=1)  # a line may be called at_ms too
 
     def forget(self) -> None:
         self._sampler.forget()
@@ -159,9 +161,8 @@ def line_traces(lines: dict[str, Line]) -> list[PlotlyTrace]:
     traces = []
     for position, (name, line) in enumerate(lines.items()):
         dash = "solid" if position < len(LINE_COLOURS) else "dot"
-        traces.append(
-            step_trace(name, line, {"color": _colour(position), "width": 2, "dash": dash})
-        )
+        trace = step_trace(name, line, {"color": _colour(position), "width": 2, "dash": dash})
+        traces.append(replace(trace, key=repr(name)))
     return traces[::-1]
 
 

@@ -113,11 +113,13 @@ class PlotlyTrace(Struct, frozen=True):
     Attributes:
         style: The properties that are set only once, so that the user can change them.
         data: The properties that each update sets, by plotly's path, such as "marker.color".
+        key: Identifies the trace in its panel, if the name comes from the user and may not do so.
     """
 
     name: str
     style: Props
     data: Props
+    key: str = ""
 
 
 class PanelDrawing(Struct, frozen=True, kw_only=True):
@@ -234,7 +236,7 @@ class PanelFigure:
             for axis, props in (("xaxis", drawing.xaxis), ("yaxis", drawing.yaxis)):
                 layout |= {f"{axis}{suffix}.{path}": value for path, value in props.items()}
             for trace in drawing.traces:
-                traces[f"{OWN_PREFIX} {panel.name} {trace.name}"] = suffix, trace
+                traces[f"{OWN_PREFIX} {panel.name} {trace.key or trace.name}"] = suffix, trace
         self.figure.plotly_relayout(self._record_changes("layout", layout))
         self._put_traces(traces)
         return " ".join(drawing.problem for drawing in drawings if drawing.problem)

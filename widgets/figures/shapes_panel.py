@@ -98,7 +98,7 @@ def _boxes(boxes: list[Box]) -> PlotlyTrace:
         "x": [round(box.width, 1) for box in boxes],
         "y": [round(box.top + box.height / 2, 1) for box in boxes],
         "width": [box.height for box in boxes],
-        "hovertext": [plain(box.hover).replace("\n", "<br>") for box in boxes],
+        "hovertext": [plain(box.hover) for box in boxes],
         "marker.color": [_colour(box.fill) for box in boxes],
     }
     return PlotlyTrace("boxes", style, props)

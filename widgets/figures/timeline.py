@@ -337,7 +337,7 @@ def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.S
 
 
 def hover_text(title: str) -> str:
-    return plain(title).replace("\n", "<br>")
+    return plain(title)
 
 
 def colour(name: str, term: Term, opacity: float = 1.0) -> str:

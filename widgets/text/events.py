@@ -7,6 +7,7 @@ from collections.abc import Callable
 from math import inf
 from typing import Any
 
+from raftcore._support.printable import printable
 from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
@@ -24,7 +25,7 @@ from widgets.text.commands import (
     timing_text,
 )
 from widgets.text.faults import disk_fault_texts, link_fault_texts
-from widgets.text.format import clip, printable, span
+from widgets.text.format import clip, span
 from widgets.text.messages import message_text
 from widgets.text.reasons import reason_text
 

@@ -16,11 +16,6 @@ def clip(text: str, limit: int = LONGEST) -> str:
     return text if len(text) <= limit else text[: limit - 1] + "…"
 
 
-def printable(text: str) -> str:
-    """Replace control characters with spaces, since an SVG picture can't hold them."""
-    return "".join(character if character.isprintable() else " " for character in text)
-
-
 def span(bounds: tuple[float, float]) -> str:
     """A range of milliseconds: "10–20 ms", or "40 ms" if both ends are equal."""
     low, high = bounds

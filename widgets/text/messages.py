@@ -8,6 +8,7 @@ import json
 from collections.abc import Mapping
 from typing import assert_never
 
+from raftcore._support.printable import printable
 from raftcore.statemachine.display_text import value_text
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
@@ -31,7 +32,7 @@ from raftcore.vocabulary.opaque_notes import first_commands
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text, commands_text
-from widgets.text.format import clip, printable
+from widgets.text.format import clip
 from widgets.text.reasons import reason_suffix, reason_text
 
 _LONGEST_OPAQUE_VALUE = 12

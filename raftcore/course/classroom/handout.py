@@ -10,6 +10,7 @@ from raftcore._support.lab_files import lab_files, rewrite_links
 from raftcore.course.classroom.assignment_notebooks import new_cell
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.lab_archive import how_to_start, lab_archive
+from raftcore.course.classroom.markdown_text import markdown_text
 from raftcore.course.classroom.pages import slug
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
@@ -89,7 +90,7 @@ def _handout_files(course: Course, only: str | None) -> Iterator[tuple[str, byte
     has_project = any(assignment.project for assignment in course.assignments)
     archive, contents = lab_archive(for_project=has_project)
     yield archive, contents
-    text = README.format(title=course.title, how_to_start=how_to_start(archive))
+    text = README.format(title=markdown_text(course.title), how_to_start=how_to_start(archive))
     text += "".join(map(_instructions, assignments))
     yield "README.md", text.encode()
 
@@ -162,7 +163,8 @@ def _instructions(assignment: Assignment) -> str:
         )
     if assignment.questions or assignment.challenges:
         lines.append(f"Work through `{HOMEWORK}`. Hand in {_homework_files(assignment)}.")
-    return f"\n## {assignment.name}\n\n" + "".join(f"- {line}\n" for line in lines)
+    heading = f"\n## {markdown_text(assignment.name)}\n\n"
+    return heading + "".join(f"- {line}\n" for line in lines)
 
 
 def _homework_files(assignment: Assignment) -> str:
@@ -187,7 +189,7 @@ def homework_cells(assignment: Assignment, imports: Sequence[str]) -> Iterator[d
         # Each challenge has its own variable, or a cell could save another challenge's run.
         variable = "lab" if number == 1 else f"lab_{number}"
         call = f"{variable} = Challenge({_quoted(name)}, student=student).dock()"
-        yield new_cell("markdown", CHALLENGE.format(name=name))
+        yield new_cell("markdown", CHALLENGE.format(name=markdown_text(name)))
         yield new_cell("code", f"from widgets.course import Challenge\n\n{call}")
         yield new_cell("markdown", "When the lab says that you have solved it, save the run:")
         yield new_cell("code", f"{variable}.cluster.recording.save({_quoted(_run_file(name))})")
@@ -202,12 +204,14 @@ def _quoted(text: str) -> str:
 def _exercise_cells(exercise: Exercise, imports: Sequence[str]) -> Iterator[dict[str, Any]]:
     """The cells for a teacher's own exercise."""
     criteria = "".join(
-        f"\n- {criterion.name} ({criterion.section})" for criterion in exercise.criteria
+        f"\n- {markdown_text(criterion.name)} ({markdown_text(criterion.section)})"
+        for criterion in exercise.criteria
     )
+    section = markdown_text(exercise.section)
     yield new_cell(
         "markdown",
-        f"# Exercise {exercise.number}: {exercise.title}\n\n"
-        f"Write the rule `{exercise.rule}` ({exercise.section}). You get points for:\n{criteria}",
+        f"# Exercise {markdown_text(exercise.number)}: {markdown_text(exercise.title)}\n\n"
+        f"Write the rule `{exercise.rule}` ({section}). You get points for:\n{criteria}",
     )
     yield new_cell("code", exercise.given.strip())
     yield new_cell("markdown", TRY_IT)

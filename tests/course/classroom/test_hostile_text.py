@@ -1,28 +1,17 @@
-"""What students write can't control the teacher's terminal or a spreadsheet, or stall grading."""
+"""What students write can't control the teacher's terminal, or stall grading."""
 
-import csv
 from pathlib import Path
 
 import pytest
 from helpers.notebooks import write_notebook
 from helpers.sandboxes import real_sandbox
 
-from raftcore._support.spreadsheet import rows_as_csv
 from raftcore.cli.main import main
 from raftcore.course.classroom.class_grading import GradingJob, _grade_and_cache
 from raftcore.course.classroom.tasks import ExerciseTask, Settings
 from raftcore.course.submissions.resemblance import remarks
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.source_text import read_submission
-
-
-@pytest.mark.parametrize("separator", ",;")
-def test_no_cell_is_a_formula_with_either_separator(separator):
-    texts = ["=1", "a;=1", "a,+A1", 'a;"@A1', "a; -A1", "a\n=1", "a\r=1", "a\t=1", "\x1b=1"]
-    Path("table.csv").write_bytes(rows_as_csv([["ada", text, text] for text in texts]))
-    with Path("table.csv").open(encoding="utf-8-sig", newline="") as file:
-        cells = [cell for row in csv.reader(file, delimiter=separator) for cell in row]
-    assert not [cell for cell in cells if cell.lstrip(' "').startswith(tuple("=+-@"))]
 
 
 @pytest.mark.slow

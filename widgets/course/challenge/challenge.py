@@ -6,6 +6,7 @@ from math import inf
 
 from IPython.display import display
 
+from raftcore._support.small_tables import NO_MATH
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, find_challenge
 from raftcore.course.challenges.attempt import why_other_start
@@ -75,7 +76,7 @@ class Challenge(Lab):
         task = self._start.text(challenge.goal)
         if challenge.allowed_text:
             task += f" You may: {challenge.allowed_text}."
-        html = f"<p><b>{escape(challenge.name)}.</b> {escape(task)}</p>"
+        html = f"<p {NO_MATH}><b>{escape(challenge.name)}.</b> {escape(task)}</p>"
         display({"text/html": html, "text/plain": f"{challenge.name}. {task}"}, raw=True)
 
     def _saved_svg(self, view: ClusterView) -> str:

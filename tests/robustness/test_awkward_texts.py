@@ -25,7 +25,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 from nbconvert.filters import markdown2html
 
-from raftcore import Cluster, ConfigError
+from raftcore import Cluster, ConfigError, RaftLabError
 from raftcore._support.spreadsheet import escape_formulas
 from raftcore.course import CHALLENGES, EXERCISES
 from raftcore.course.classroom import handout
@@ -55,6 +55,16 @@ def assert_shown(text: str, shown_text: str) -> None:
     """The text is there as it was written, apart from characters that can't be shown."""
     for part in CONTROLS.split(text):
         assert part.strip() in shown_text
+
+
+def test_servers_and_clients_have_no_awkward_names(subtests: pytest.Subtests):
+    cluster = Cluster(size=1)
+    for text in AWKWARD_TEXTS:
+        with subtests.test(ascii(text)):
+            with pytest.raises(RaftLabError):
+                cluster.client(text).set("x", 1)
+            with pytest.raises(RaftLabError):
+                cluster.add_server(text)
 
 
 # ---- CSV

@@ -30,6 +30,7 @@ from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
 from raftcore.vocabulary.config import Config, check_config
 from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
+from raftcore.vocabulary.file_sizes import check_file_size
 from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.migrations.scenarios import (
@@ -49,7 +50,6 @@ MAX_SERVERS = 99
 SMALL_CLUSTER = 9
 """The most servers that the lab draws, and that live clusters and the model checker can have."""
 MAX_SEED_BITS = 256
-LARGEST_FILE = 1 << 28  # in bytes; a single command may take two megabytes
 LIVE_RUN_IS_UNIQUE = "a live run can't be repeated, so it can't be forked or turned into code"
 
 
@@ -284,13 +284,9 @@ class Scenario(
             ConfigError: The path is invalid.
             OSError: The file can't be read.
         """
-        with check_path(path).open("rb") as file:
-            text = file.read(LARGEST_FILE + 1)
-        if len(text) > LARGEST_FILE:
-            raise FileError(
-                f"{path} is larger than {LARGEST_FILE:,} bytes, which is too large for a scenario"
-            )
-        return cls.from_json(text, str(path))
+        file = check_path(path)
+        check_file_size(file, "a scenario", FORMAT.encode())
+        return cls.from_json(file.read_bytes(), str(path))
 
 
 def number_gestures(gestures: Iterable[object]) -> tuple[int, ...] | UnsetType:

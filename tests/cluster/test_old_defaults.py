@@ -11,6 +11,8 @@ import pytest
 from raftcore import Cluster, Config, Recording, Scenario, diff
 from raftcore.actions import StartWorkload
 from raftcore.cluster import shared_run
+from raftcore.course import score
+from raftcore.course.challenges import ChallengeSpec, verify
 from raftcore.course.predictions import saved_answers
 from raftcore.recording import parquet_file
 from raftcore.vocabulary import scenario
@@ -31,6 +33,19 @@ async def reader(client):
     await client.set("order:1", 1)
     for _ in range(4):
         await client.get("order:1", mode="stale")
+
+
+def just_before_a_heartbeat(seed: int) -> Cluster:
+    """For the seed of the saved challenge, this misses a heartbeat by a rounding error."""
+    cluster = Cluster(size=3, seed=seed)
+    cluster.run_until(lambda: cluster.view.leaders)
+    cluster.run_for(1_000)
+    return cluster
+
+
+NO_LEADER = ChallengeSpec(
+    start=just_before_a_heartbeat, goal="Have no leader.", solved=lambda view: not view.leaders
+)
 
 
 def repeat(saved: Scenario, until_ms: float) -> Cluster:
@@ -79,6 +94,13 @@ def test_a_handwritten_file_keeps_the_defaults_of_its_version():
     saved = Scenario.from_json(text)
     assert saved.config == Config(reads="lease", leader_guard=False)
     assert saved.actions == (StartWorkload(0, clients=10, rate=500),)
+
+
+def test_saved_answers_and_challenges_keep_their_points():
+    assert score(FILES / "tasks" / "answers.json").right == 4
+    judgement = verify(Recording.load(FILES / "tasks" / "challenge.parquet"), NO_LEADER)
+    assert judgement.solved
+    assert not judgement.differs
 
 
 def test_a_new_setting_or_field_of_an_action_needs_new_versions():

@@ -61,10 +61,11 @@ def test_a_file_above_the_size_limit_is_refused(
     scenario = Scenario(size=3, seed=7)
     scenario.save(path)
     size = path.stat().st_size
-    monkeypatch.setattr("raftcore.vocabulary.scenario.LARGEST_FILE", size)
+    monkeypatch.setattr("raftcore.vocabulary.file_sizes.SMALL_BYTES", 10)
+    monkeypatch.setattr("raftcore.vocabulary.file_sizes.LARGEST_BYTES", size)
     assert Scenario.load(path) == scenario
-    monkeypatch.setattr("raftcore.vocabulary.scenario.LARGEST_FILE", size - 1)
-    with pytest.raises(FileError, match=f"{size - 1:,} bytes"):
+    monkeypatch.setattr("raftcore.vocabulary.file_sizes.LARGEST_BYTES", size - 1)
+    with pytest.raises(FileError, match=f"{size:,} bytes"):
         Scenario.load(path)
 
 

@@ -14,6 +14,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError, RuleError
 from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.migrations.tasks import start_task, task_code
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
 
@@ -88,7 +89,7 @@ class Prediction:
         if cluster is None:
             # Scenario validates the seed, and raises ConfigError.
             self.seed = Scenario(size=1, seed=1 if seed is None else seed).seed
-            cluster = self.question.start(self.seed)
+            cluster = start_task(self.question.start, self.seed)
         self.cluster = cluster
         self.scenario = cluster.scenario
         self.at_ms = cluster.now_ms
@@ -96,10 +97,11 @@ class Prediction:
         self.run = self.cluster.fork()
         try:
             prepare_in_time = limited(prepare, ANSWER_LIMIT_S, "the question")
-            notes = prepare_in_time(self.run, self.question.answer) if self.seed is None else []
-            start_position = len(self.run.trace)
             answer_in_time = limited(self.question.answer, ANSWER_LIMIT_S, "the question")
-            self.answer = answer_in_time(self.run)
+            with task_code():
+                notes = prepare_in_time(self.run, self.question.answer) if self.seed is None else []
+                start_position = len(self.run.trace)
+                self.answer = answer_in_time(self.run)
         except UnsuitableRun:
             raise
         except (ConditionNotReached, ConfigError, ControlError, RuleError) as error:

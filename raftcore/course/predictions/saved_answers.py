@@ -22,6 +22,7 @@ from raftcore.vocabulary.errors import (
     FileError,
     RaftLabError,
 )
+from raftcore.vocabulary.file_sizes import check_file_size
 from raftcore.vocabulary.migrations.scenarios import migrate_answered_scenario, without_any_pins
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
@@ -128,8 +129,8 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
 
 
 class AnswerFile(Struct, kw_only=True):
-    format: str = FORMAT
-    version: int = VERSION
+    format: str
+    version: int = 1
     answers: tuple[SavedAnswer, ...] = ()
 
 
@@ -144,7 +145,11 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
     """
     checked_path = check_path(path)
     try:
+        check_file_size(checked_path, "a file of answers", FORMAT.encode())
         text = checked_path.read_bytes()
+    except FileNotFoundError:
+        return ()
+    try:
         file = msgspec.json.decode(text, type=AnswerFile)
         holders = msgspec.json.decode(text, type=_SettingsOfAnswers).answers
         answers = []
@@ -154,8 +159,6 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
             )
             check_scenario(scenario)
             answers.append(msgspec.structs.replace(answer, scenario=scenario))
-    except FileNotFoundError:
-        return ()
     except (*UNREADABLE, RaftLabError) as error:
         raise FileError(
             f"{path} does not contain answers to predictions, or is damaged: {shortened(error)}"
@@ -188,7 +191,10 @@ def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> Non
         was_right=prediction.is_right,
     )
     text = msgspec.json.format(
-        msgspec.json.encode(AnswerFile(answers=(*other_answers, answer))), indent=1
+        msgspec.json.encode(
+            AnswerFile(format=FORMAT, version=VERSION, answers=(*other_answers, answer))
+        ),
+        indent=1,
     )
     save_atomically(check_path(path), lambda file: file.write_bytes(text))
 

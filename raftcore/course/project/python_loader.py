@@ -27,7 +27,7 @@ NODE_MODULES = (
     *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/server_names"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
     *("vocabulary/regions", "vocabulary/timing", "_support/natural_order"),
-    *("_support/console", "_support/reprs", "_support/source_lines"),
+    *("_support/console", "_support/reprs", "_support/small_tables", "_support/source_lines"),
     *("course/project/python_loader", "course/submissions/project_runner"),
 )
 """The only modules of raftcore that are copied into a Python server's sandbox."""

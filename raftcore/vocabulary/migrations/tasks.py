@@ -1,0 +1,36 @@
+"""Keeps the situations of questions and challenges as they were when students saved their work.
+
+A saved answer or challenge counts only if its situation can be made again from the student's seed.
+In 1.x, `run_for` with a whole number left out a heartbeat that missed its end by a rounding error.
+The code of a task can't be migrated like a file, so it still runs that way.
+"""
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import TypeVar
+
+Situation = TypeVar("Situation")
+
+_IS_IN_TASK = ContextVar("is_in_task", default=False)
+
+
+@contextmanager
+def task_code() -> Iterator[None]:
+    """Mark the block as the code of a question or a challenge."""
+    token = _IS_IN_TASK.set(True)
+    try:
+        yield
+    finally:
+        _IS_IN_TASK.reset(token)
+
+
+def start_task(start: Callable[[int], Situation], /, seed: int) -> Situation:
+    """Call the function that makes a task's situation."""
+    with task_code():
+        return start(seed)
+
+
+def is_exact_duration(duration_ms: float) -> bool:
+    """Whether `run_for` must end without the steps that miss its end by a rounding error."""
+    return duration_ms.is_integer() and _IS_IN_TASK.get()

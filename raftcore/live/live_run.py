@@ -141,8 +141,11 @@ class LiveRun:
     def end(self) -> None:
         """Read the last events. After this, the run no longer needs the trace files."""
         if not self._data.why_untraced:
-            self._read_new_events()
-            self._has_ended = True
+            with self._lock, Uninterrupted():
+                self._read_new_events()
+                for event in self._merger.finish():
+                    self._trace.emit(event)
+                self._has_ended = True
 
     def _read_new_events(self) -> None:
         """Add what the processes have recorded since the last call."""

@@ -6,18 +6,9 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from raftcore.live.flights import Flights
 from raftcore.live.trace_writer import decode_events
-from raftcore.vocabulary.basic_types import Address, ServerId
-from raftcore.vocabulary.events import (
-    Crashed,
-    Event,
-    Halted,
-    MessageDelivered,
-    MessageDropped,
-    MessageSent,
-    Restarted,
-)
-from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.events import Event
 
 LONGEST_WAIT_MS = 1_000
 """How long the arrival of a message waits for the record of its sending.
@@ -59,12 +50,7 @@ class TraceMerger:
         self._folder = folder
         self._files: dict[Path, _File] = {}
         self._now_ms = 0.0
-        self._sent_count = 0
-        self._last_sent_id: dict[Address, int] = {}
-        """The number that each sender gave to its latest message."""
-        self._in_flight: dict[tuple[Address, Address], dict[int, MessageSent]] = {}
-        """For each source and target, the messages that may still arrive, by sender's number."""
-        self._down_servers: set[ServerId] = set()
+        self._flights = Flights()
 
     def take(self, until_ms: float) -> Iterator[Event]:
         """Yield the next events, up to `until_ms`.
@@ -75,10 +61,21 @@ class TraceMerger:
             self._files.setdefault(path, _File(path)).read_more()
         while file := self._next_file(until_ms):
             event = file.events.popleft()
+            yield from self._drop_overdue(event.at_ms)
             self._now_ms = max(self._now_ms, event.at_ms)
             if event.at_ms != self._now_ms:
                 event = replace(event, at_ms=self._now_ms)
-            yield from self._merged(event)
+            yield from self._flights.follow(event)
+        yield from self._drop_overdue(until_ms)
+
+    def finish(self) -> Iterator[Event]:
+        """Yield the last events of a run that has ended, after all others were taken."""
+        return self._flights.drop_last(self._now_ms)
+
+    def _drop_overdue(self, until_ms: float) -> Iterator[Event]:
+        for drop in self._flights.drop_overdue(until_ms):
+            self._now_ms = drop.at_ms
+            yield drop
 
     def _next_file(self, until_ms: float) -> _File | None:
         """The file whose event comes next. An arrival waits LONGEST_WAIT_MS for its sending."""
@@ -97,78 +94,7 @@ class TraceMerger:
         for file in self._files.values():
             if not file.events or file.events[0].at_ms > earliest_ms:
                 continue
-            if allows_unsent or not self._is_unsent_arrival(file.events[0]):
+            if allows_unsent or not self._flights.is_unsent_arrival(file.events[0]):
                 earliest_file = file
                 earliest_ms = file.events[0].at_ms
         return earliest_file
-
-    def _is_unsent_arrival(self, event: Event) -> bool:
-        if not isinstance(event, MessageDelivered):
-            return False
-        return event.id > self._last_sent_id.get(event.source, 0)
-
-    def _merged(self, event: Event) -> Iterator[Event]:
-        """Yield the events of the merged trace that stand for this event of one process."""
-        if isinstance(event, MessageSent):
-            yield self._send(event)
-        elif isinstance(event, MessageDelivered | MessageDropped):
-            yield from self._end_flight(event)
-        elif isinstance(event, Crashed | Halted):
-            if event.server not in self._down_servers:
-                yield from self._end_server(event)
-        elif isinstance(event, Restarted):
-            # If the server is not down, its process was killed and nobody recorded that.
-            if event.server not in self._down_servers:
-                yield from self._end_server(Crashed(event.at_ms, event.server, power_loss=False))
-            self._down_servers.discard(event.server)
-            yield event
-        else:
-            yield event
-
-    def _end_server(self, event: Crashed | Halted) -> Iterator[Event]:
-        """Yield a server's last event, and drop the messages that it has not received."""
-        self._down_servers.add(event.server)
-        yield event
-        for (_, target), flights in self._in_flight.items():
-            if target == event.server:
-                for lost_flight in flights.values():
-                    yield MessageDropped(
-                        event.at_ms,
-                        lost_flight.id,
-                        lost_flight.source,
-                        lost_flight.target,
-                        lost_flight.message,
-                        Reason.SERVER_DOWN,
-                    )
-                flights.clear()
-
-    def _send(self, event: MessageSent) -> MessageSent:
-        self._sent_count += 1
-        self._last_sent_id[event.source] = event.id
-        flight = replace(event, id=self._sent_count)
-        self._in_flight.setdefault((event.source, event.target), {})[event.id] = flight
-        return flight
-
-    def _end_flight(self, event: MessageDelivered | MessageDropped) -> Iterator[Event]:
-        """Yield a message's delivery or loss. A delivery drops earlier messages on its link."""
-        flights = self._in_flight.get((event.source, event.target), {})
-        flight = flights.pop(event.id, None)
-        if flight is None:  # the message was already reported as lost
-            return
-        if isinstance(event, MessageDelivered):
-            # A connection keeps the order, so the messages sent before this one can't arrive now.
-            earlier_numbers = [number for number in flights if number < event.id]
-            for number in earlier_numbers:
-                lost_flight = flights.pop(number)
-                yield MessageDropped(
-                    event.at_ms,
-                    lost_flight.id,
-                    lost_flight.source,
-                    lost_flight.target,
-                    lost_flight.message,
-                    Reason.LOST,
-                )
-        # Share the sender's objects instead of the decoded copies, to save memory.
-        yield replace(
-            event, id=flight.id, source=flight.source, target=flight.target, message=flight.message
-        )

@@ -114,6 +114,10 @@ class GoProgram(Program):
             | self.sources()
         )
 
+    def _code(self) -> object:
+        """The sources, since the executable may be temporary, or not built yet."""
+        return self._files
+
     @cached_property
     def command(self) -> list[str]:  # type: ignore[override]
         """The program, in the user's cache."""

@@ -131,6 +131,17 @@ class Program:
     def __repr__(self) -> str:
         return f"Program({self.command!r})"
 
+    def __raft_contents__(self) -> list[object]:
+        """What decides the program's behaviour, so that a campaign notices a change."""
+        return [self._code(), self.has_pre_vote, self.is_opaque]
+
+    def _code(self) -> object:
+        """The command, and the contents of the files that it names."""
+        installed_file = shutil.which(self.command[0]) or ""
+        paths = [self.folder / word for word in (*self.command, installed_file)]
+        # Unlike Path.is_file, this accepts an argument that is too long to be a file's name.
+        return self.command, [path.read_bytes() for path in filter(os.path.isfile, paths)]
+
     def __call__(self) -> "ProgramProcess":
         """Start one process. Raises RuleError if that is not possible."""
         return ProgramProcess(self.command, self.folder, self.title, self.timeout_s, self.is_opaque)

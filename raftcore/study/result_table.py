@@ -23,6 +23,7 @@ from raftcore._support.stopwatch import Stopwatch
 from raftcore._version import __version__
 from raftcore.study.parameters import Value
 from raftcore.study.part_files import concat_tables, read_parquet, write_parquet
+from raftcore.study.source_hashes import first_change
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row
 from raftcore.vocabulary.errors import ConfigError, FileError
 
@@ -88,14 +89,15 @@ class ResultTable:
     def _read(self, file: Path) -> pa.Table:
         part = read_parquet(file)
         sources = _sources_in(part)
-        shared_names = sources.keys() & self._sources.keys()
-        has_changed = any(sources[name] != self._sources[name] for name in shared_names)
-        if not sources or has_changed:
-            raise FileError(
-                f"{file} contains runs with different functions or parameters; give this "
-                "campaign a new path, or delete the folder"
-            )
+        if not sources:
+            raise FileError(f"{file} was not written by a campaign; give this one a new path")
         _check_release(file, part)
+        if change := first_change(sources, self._sources):
+            raise FileError(
+                f"{file} contains runs with different functions or parameters, from before a "
+                f"change in {change}; undo that change, or give this campaign a new path. "
+                "pandas.read_parquet reads the old rows"
+            )
         other_columns = {*OWN_COLUMNS, *self._parameters}
         if self._measures is None:
             self._measures = [name for name in part.column_names if name not in other_columns]

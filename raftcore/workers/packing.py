@@ -15,13 +15,16 @@ from typing import Any, ClassVar
 import cloudpickle
 from msgspec import StructMeta
 
-from raftcore._support.source_lines import is_user_module
+from raftcore._support.source_lines import code_of, is_user_code, is_user_module
 
 GENERATORS = {"random": "_inst", "numpy.random.mtrand": "_rand"}
 """The name of each library's global random generator, by module.
 
 These are not copied: after `from random import gauss`, a copy would ignore `random.seed`.
 """
+
+CachedFunction: Any = type(lru_cache(print))
+"""The class of a function with `@functools.cache` or `@functools.lru_cache`."""
 
 
 def pack(work: object) -> bytes | None:
@@ -46,6 +49,15 @@ def pack(work: object) -> bytes | None:
 def unpack(packed: bytes) -> Any:
     """Restore the object that `pack` has pickled."""
     return pickle.loads(packed)  # noqa: S301  our own parent packed it
+
+
+def generator_name(value: object) -> str | None:
+    """The "module:name" of a library's global random generator; None for any other value."""
+    for module, name in GENERATORS.items():
+        generator = getattr(sys.modules.get(module), name, None)
+        if generator is not None and value is generator:
+            return f"{module}:{name}"
+    return None
 
 
 def _user_modules() -> Iterator[ModuleType]:
@@ -76,16 +88,43 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
         {CodeType: _reduce_code}, cloudpickle.Pickler.dispatch_table
     )
 
-    def reducer_override(self, value: object) -> object:
+    def reducer_override(self, value: Any) -> object:
         """Refer by name to libraries' random generators, and to importable Struct classes."""
         if isinstance(value, StructMeta) and value.__module__ != "__main__":
             # Leave it to plain pickle, since cloudpickle would copy the class without its fields.
             return NotImplemented
-        for module, name in GENERATORS.items():
-            generator = getattr(sys.modules.get(module), name, None)
-            if generator is not None and value is generator:
-                return resolve_name, (f"{module}:{name}",)
-        return super().reducer_override(value)
+        if name := generator_name(value):
+            return resolve_name, (name,)
+        if isinstance(value, CachedFunction) and _is_own_function(value):
+            # Pickle would import it, and so miss what the notebook has changed in its module.
+            return _with_cache, (value.__wrapped__, value.cache_parameters())
+        recipe = super().reducer_override(value)
+        if isinstance(value, type) and recipe is not NotImplemented:
+            return _without_tracking(*recipe)
+        return recipe
+
+
+def _without_tracking(
+    constructor: object, arguments: tuple[object, ...], *state: object
+) -> tuple[object, ...]:
+    """Make unpickling copy a class, even in the process that defined it.
+
+    Given its tracking id, cloudpickle would overwrite the methods of the user's own class with
+    copies, which never see a variable change again.
+    """
+    if not state:  # one of Python's own types
+        return constructor, arguments
+    *definition, _tracking_id, extra = arguments
+    return constructor, (*definition, None, extra), *state
+
+
+def _is_own_function(function: object) -> bool:
+    code = code_of(function)
+    return code is not None and is_user_code(code.co_filename)
+
+
+def _with_cache(function: Callable[..., object], parameters: dict[str, Any]) -> object:
+    return lru_cache(**parameters)(function)
 
 
 def _code_of_file(

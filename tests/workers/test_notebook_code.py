@@ -84,7 +84,7 @@ def test_function_that_cannot_be_pickled_is_detected(held: str) -> None:
 
 @pytest.mark.usefixtures("notebook")
 def test_function_that_cannot_be_unpickled_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    work = work_of("from functools import cache\n@cache\ndef work(seed): return seed")
+    work = work_of("class Work:\n def __reduce__(self): return 'work'\nwork = Work()")
     monkeypatch.setattr(sys.modules["__main__"], "work", work, raising=False)
     with pytest.raises(AttributeError, match="work"):
         list(map_seeds(work, range(8), cores=2))  # type: ignore[arg-type]

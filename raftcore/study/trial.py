@@ -109,9 +109,9 @@ def _merged_cells(results: list[object], other_columns: Collection[str]) -> dict
     for result in results:
         for name, value in _check_measures(result, other_columns).items():
             if name in cells and _nan_as_none(cells[name]) != _nan_as_none(value):
-                warnings.warn(
-                    f"Several measures return {name}, and the table has only the last one's value.",
-                    stacklevel=1,
+                raise ConfigError(
+                    f"two measures return different values for {name}, {short_repr(cells[name])} "
+                    f"and {short_repr(value)}; give one of these columns another name"
                 )
             cells[name] = value
     return cells

@@ -53,11 +53,10 @@ def test_without_a_limit_no_key_is_written_in_advance_as_in_1_1():
     assert list(cluster.servers[cluster.leader].kv_store) == ["warm-up"]
 
 
-def test_a_value_that_cannot_be_written_in_time_causes_a_warning():
+def test_a_value_that_cannot_be_written_in_time_is_refused():
     settings = {"bandwidth_mbps": 1, "client_limit_ms": 500}
-    with pytest.warns(UserWarning, match="value_bytes") as caught:
+    with pytest.raises(ConfigError, match=r"value_bytes=100000 .* client_limit_ms=500"):
         under_load(1, size=3, run_ms=1, read_share=1, value_bytes=100_000, **settings)
-    assert [warning.filename for warning in caught] == [__file__]
 
 
 def test_time_passes_without_delays_and_the_clients_can_be_stopped():

@@ -38,14 +38,13 @@ def test_a_list_of_measures_gives_the_columns_of_each():
         assert measure(cluster).items() <= row.items()
 
 
-def test_measures_that_disagree_about_a_column_cause_a_warning():
-    with pytest.warns(UserWarning, match="cost"):
-        table = table_of([lambda _run: {"cost": 1}, lambda _run: {"cost": 2}])
-    assert list(table["cost"]) == [2]
+def test_measures_that_disagree_about_a_column_are_refused():
+    with pytest.raises(ConfigError, match="cost, 1 and 2"):
+        table_of([lambda _run: {"cost": 1}, lambda _run: {"cost": 2}])
 
 
 @pytest.mark.parametrize("missing", [None, float("nan")])
-def test_measures_that_both_lack_a_value_cause_no_warning(missing):
+def test_measures_that_both_lack_a_value_agree(missing):
     table = table_of([lambda _run: {"cost": missing}, lambda _run: {"cost": float("nan")}])
     assert table["cost"].isna().all()
 

@@ -112,7 +112,6 @@ baseline_run = cache(troubled_run)
         for kind in sample(sorted({*FAULT_KINDS, *CHANGES}), every=2, start=turn)
     ],
 )
-@pytest.mark.filterwarnings("ignore:answered_in_time leaves out")
 def test_a_change_without_effect_changes_no_measure(kind: str, trouble: str, seed: int) -> None:
     cluster = troubled_run(trouble, seed, CHANGES[kind])
     if kind in FAULT_KINDS:

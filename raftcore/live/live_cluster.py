@@ -29,7 +29,7 @@ from raftcore.cluster.world import client_not_found
 from raftcore.live.background_clients import BackgroundClients
 from raftcore.live.cluster_file import open_or_create
 from raftcore.live.json_log import last_error
-from raftcore.live.link_faults import HEALTHY, refuse_simulated
+from raftcore.live.link_faults import HEALTHY, refuse_simulated, simulated_settings
 from raftcore.live.live_run import LiveRun
 from raftcore.live.server_process import READY
 from raftcore.live.temporary_folder import TemporaryFolder
@@ -72,7 +72,7 @@ class LiveCluster(LiveRun):
         size: The number of servers, 1 to 9. By default 3, or those already in `data`.
         data: The data directory, which is kept. By default, a temporary one.
         config: The settings, by default `PRODUCTION` with larger messages and rarer snapshots.
-            Its simulated delays and losses don't apply; use `set_link`.
+            It must not set simulated delays, losses or disks; use `set_link`.
         trace: Whether to record the run, which takes time and disk space.
         voters: How many servers are members at first, by default all. `change_membership` can add
             the others.
@@ -134,6 +134,8 @@ class LiveCluster(LiveRun):
         **settings: object,
     ) -> None:
         refuse_simulated(settings)
+        if isinstance(config, Config):
+            refuse_simulated(simulated_settings(config))
         book = Rulebook.of(rules, node)
         if book.is_opaque:
             raise ConfigError("an opaque node runs only in simulated time; use Cluster(node=…)")

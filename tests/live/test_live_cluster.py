@@ -23,7 +23,7 @@ from helpers.waiting import run_async, wait_until
 from raftcore.live import LiveClient, LiveCluster, live_cluster, trace_writer
 from raftcore.live.benchmark import syncs
 from raftcore.live.client import execute
-from raftcore.live.cluster_file import open_cluster
+from raftcore.live.cluster_file import create_cluster, open_cluster
 from raftcore.live.wire import VERSION, FrameReader, Hello, Parcel, encode_frame
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import Role, ServerId
@@ -476,10 +476,19 @@ def test_servers_show_actions_on_several_names(cluster: LiveCluster):
     wait_until(lambda: all(server.alive for server in cluster.servers.values()))
 
 
+@pytest.mark.parametrize(
+    "name, value", [("loss", 0.3), ("delay_ms", 80), ("bandwidth_mbps", 1), ("sync_ms", 50)]
+)
+def test_a_config_with_a_simulated_network_or_disk_is_refused(name: str, value: float):
+    with pytest.raises(ConfigError, match=f"{name} .* set_link"):
+        LiveCluster(size=1, config=Config(**{name: value}))
+
+
 @pytest.mark.real_time
-def test_real_servers_ignore_a_simulated_bandwidth():
+def test_real_servers_ignore_a_simulated_bandwidth_in_their_cluster_file(tmp_path: Path):
     """Overload protection would send bare heartbeats to a follower that does not answer."""
-    with LiveCluster(size=3, config=Config(bandwidth_mbps=1)) as cluster:
+    data = create_cluster(tmp_path / "data", 3, Config(bandwidth_mbps=1), traced=True)
+    with LiveCluster(data=data.path) as cluster:
 
         def heartbeats_to_s3() -> list[AppendEntries]:
             messages = (

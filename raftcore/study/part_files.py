@@ -1,6 +1,7 @@
 """Reads, writes and combines the Parquet files of a campaign."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -21,8 +22,20 @@ def write_parquet(file: Path, rows: pa.Table) -> None:
 
 def read_parquet(file: Path) -> pa.Table:
     """The rows of one file. Raises FileError if it is damaged, and OSError."""
-    try:
+    with _damage_reported(file):
         return pq.read_table(file, partitioning=None)
+
+
+def read_schema(file: Path) -> pa.Schema:
+    """The columns and metadata of one file, without its rows. Raises like `read_parquet`."""
+    with _damage_reported(file):
+        return pq.read_schema(file)
+
+
+@contextmanager
+def _damage_reported(file: Path) -> Iterator[None]:
+    try:
+        yield
     except (pa.ArrowException, ValueError) as error:
         raise FileError(
             f"{file} is not a Parquet file, or it is damaged: {shortened(error)}"

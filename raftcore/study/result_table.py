@@ -22,7 +22,7 @@ from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.stopwatch import Stopwatch
 from raftcore._version import __version__
 from raftcore.study.parameters import Value
-from raftcore.study.part_files import concat_tables, read_parquet, write_parquet
+from raftcore.study.part_files import concat_tables, read_parquet, read_schema, write_parquet
 from raftcore.study.source_hashes import first_change
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row
 from raftcore.vocabulary.errors import ConfigError, FileError
@@ -87,10 +87,10 @@ class ResultTable:
             self._parts = [self._read(file) for file in self._earlier_files]
 
     def _read(self, file: Path) -> pa.Table:
-        part = read_parquet(file)
-        sources = _sources_in(part)
+        sources = _sources_in(read_schema(file))
         if not sources:
             raise FileError(f"{file} was not written by a campaign; give this one a new path")
+        part = read_parquet(file)
         _check_release(file, part)
         if change := first_change(sources, self._sources):
             raise FileError(
@@ -257,11 +257,11 @@ class ResultTable:
         return rows.sort_values([_POINT, SEED], ignore_index=True).drop(columns=_POINT)
 
 
-def _sources_in(part: pa.Table) -> dict[str, str]:
+def _sources_in(schema: pa.Schema) -> dict[str, str]:
     """The source hashes in a file's metadata; empty if it has none."""
     try:
         return msgspec.json.decode(
-            (part.schema.metadata or {}).get(SOURCES, b"{}"), type=dict[str, str]
+            (schema.metadata or {}).get(SOURCES, b"{}"), type=dict[str, str]
         )
     except ValueError:
         return {}

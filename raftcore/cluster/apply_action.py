@@ -287,8 +287,12 @@ def apply_set_config(world: SimWorld, action: act.SetConfig) -> None:
 
 
 @applies(act.Submit)
-def apply_submit(
-    world: SimWorld, action: act.Submit, workload: act.StartWorkload | None = None
+def apply_submit(world: SimWorld, action: act.Submit) -> SubmittedCommand:
+    return _submit(world, None, action)
+
+
+def _submit(
+    world: SimWorld, workload: act.StartWorkload | None, action: act.Submit
 ) -> SubmittedCommand:
     """Submit a command of this workload, or else of the user."""
     if action.through is not None:
@@ -329,7 +333,7 @@ def apply_start_workload(world: SimWorld, action: act.StartWorkload) -> None:
         world.stop_workload()
     world.programs = []
     workload_type = ProgramWorkload if action.programs else Workload
-    submit = partial(apply_submit, world, workload=action)
+    submit = partial(_submit, world, action)
     world.stop_workload = workload_type(world, action, submit).stop
 
 

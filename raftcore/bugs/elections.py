@@ -211,7 +211,7 @@ ELECTIONS = (
             "A candidate counts vote messages instead of voters, so that a duplicate counts twice."
         ),
         property="Election Safety",
-        violates_first=("Vote Once",),
+        violates_first=("Elected by Majority",),
         seen_in="akka-raft#45",
         rules=Rules(handle_request_vote_reply=count_vote_messages, is_quorum=has_enough_votes),
         trigger=duplicate_one_grant,
@@ -222,7 +222,7 @@ ELECTIONS = (
         name="Votes of any term counted",
         description="A candidate does not check the term of a vote.",
         property="Election Safety",
-        violates_first=("Vote Once",),
+        violates_first=("Elected by Majority",),
         seen_in="akka-raft#46",
         rules=Rules(handle_request_vote_reply=count_any_vote),
         trigger=delay_grant_by_one_term,

@@ -28,7 +28,7 @@ from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.messages import Entry, RequestVoteReply
 
 
 class Commitment(Struct, frozen=True, gc=False):
@@ -77,6 +77,7 @@ class RunState:
         rival_snapshots: The last entry of each snapshot that contradicts `committed`, by index and
             term. Empty unless committed entries were lost.
         latest_leader_term: The highest term of any leader.
+        sent_votes: The voter, term and candidate of each vote that a reply has granted.
         requests: All commands of clients, by client and sequence number.
         duplicates: Maps the index of a command that was committed again to its first index.
         answered_index: The highest log index in any answer to a client.
@@ -110,6 +111,7 @@ class RunState:
         "reference_kv",
         "requests",
         "rival_snapshots",
+        "sent_votes",
         "servers",
         "wiped_servers",
     )
@@ -131,6 +133,7 @@ class RunState:
         self.committed_index: Index = 0
         self.rival_snapshots: dict[tuple[Index, Term], EntryNode] = {}
         self.latest_leader_term: Term = 0
+        self.sent_votes: set[tuple[ServerId, Term, ServerId]] = set()
         self.requests: dict[ClientId, dict[int, Request]] = {}
         self.duplicates: dict[Index, Index] = {}
         self.answered_index: Index = 0
@@ -172,6 +175,10 @@ class RunState:
             if first_index == request.first_index:
                 indexes.append(index)
         return sorted(indexes)
+
+    def has_voted(self, voter: ServerId, term: Term, candidate: ServerId) -> bool:
+        """Whether `voter` has sent this vote. A candidate's own vote needs no message."""
+        return voter == candidate or (voter, term, candidate) in self.sent_votes
 
     def contains(self, server: TracedServer, node: EntryNode) -> bool:
         """Whether a server's log contains this entry, and therefore all before it.
@@ -277,6 +284,12 @@ class RunState:
                 server.won_alone.append(event.term)
         else:
             server.votes = {}
+
+    @on(RequestVoteReply)
+    def vote_sent(self, position: int, event: ev.MessageSent) -> None:
+        reply: RequestVoteReply = event.message  # type: ignore[assignment]  # by @on
+        if reply.vote_granted:
+            self.sent_votes.add((event.source, reply.term, event.target))
 
     @on(ev.VoteCounted)
     def vote_counted(self, position: int, event: ev.VoteCounted) -> None:

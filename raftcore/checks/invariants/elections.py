@@ -58,13 +58,25 @@ class ElectionSafety(Invariant):
 
 
 class ElectedByMajority(Invariant):
-    """A leader has the votes of a majority. Joint Quorum covers joint configurations."""
+    """A candidate counts only votes that were sent to it in its term, and needs those of a
+    majority to become leader. Joint Quorum covers the majorities of a joint configuration.
+    """
 
     __slots__ = ()
 
     name = "Elected by Majority"
     section = "§5.2"
     premise = leader_elected
+
+    @on(ev.VoteCounted)
+    def counted(self, position: int, event: ev.VoteCounted) -> Violation | None:
+        if event.pre_vote or self.state.has_voted(event.voter, event.term, event.server):
+            return None
+        sentence = (
+            f"{event.server} counted a vote from {event.voter} in term {event.term}, but "
+            f"{event.voter} had not voted for it in that term"
+        )
+        return self.violation(position, event, sentence, (event.server, event.voter))
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -77,8 +89,7 @@ class VoteOnce(Invariant):
     """A server votes for at most one candidate in a term, even across crashes: it syncs a vote
     before it sends it.
 
-    It may grant its vote to the same candidate again. A candidate counts only votes that were
-    granted to it.
+    It may grant its vote to the same candidate again.
     """
 
     __slots__ = ("extra_votes", "vote_of")
@@ -94,7 +105,7 @@ class VoteOnce(Invariant):
         self.extra_votes: set[tuple[ServerId, Term, ServerId]] = set()
         """The (voter, term, candidate) of each second vote in a term.
 
-        A second vote is reported once, although it is saved, sent and counted.
+        A second vote is reported once, although it is both saved and sent.
         """
 
     @on(RequestVote)
@@ -161,22 +172,6 @@ class VoteOnce(Invariant):
             "vote twice in that term"
         )
         return self.violation(position, event, sentence, (event.server,), granted_at)
-
-    @on(ev.VoteCounted)
-    def counted(self, position: int, event: ev.VoteCounted) -> Violation | None:
-        if event.pre_vote or event.voter == event.server:
-            return None
-        granted_to, granted_at = self.vote_of.get(
-            (event.voter, event.term), ("nobody", NO_POSITION)
-        )
-        is_extra = (event.voter, event.term, event.server) in self.extra_votes
-        if granted_to == event.server or is_extra:
-            return None
-        sentence = (
-            f"{event.server} counted a vote from {event.voter} in term {event.term}, but "
-            f"{event.voter} voted for {granted_to}"
-        )
-        return self.violation(position, event, sentence, (event.server, event.voter), granted_at)
 
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
@@ -313,16 +308,21 @@ def elected_without_majority(
     server = invariant.servers[event.server]
     if event.role is not LEADER:
         return None
-    shortfall = missing_majority(server.configuration, server.votes)
+    real_votes = {
+        voter: counted_at
+        for voter, counted_at in server.votes.items()
+        if invariant.state.has_voted(voter, event.term, event.server)
+    }
+    shortfall = missing_majority(server.configuration, real_votes)
     if not shortfall:
         return None
-    if server.votes:
-        votes_clause = f"with the votes of {join_with_and(server.votes)}, {shortfall}"
+    if real_votes:
+        votes_clause = f"with the votes of {join_with_and(real_votes)}, {shortfall}"
     else:
         votes_clause = "without having collected a vote as a candidate"
     sentence = f"{event.server} became leader of term {event.term} {votes_clause}"
     return invariant.violation(
-        position, event, sentence, (event.server,), server.configured_at, *server.votes.values()
+        position, event, sentence, (event.server,), server.configured_at, *real_votes.values()
     )
 
 

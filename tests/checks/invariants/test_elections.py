@@ -2,6 +2,8 @@
 correct.
 """
 
+from itertools import product
+
 import pytest
 from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder
@@ -97,6 +99,37 @@ def test_a_configuration_without_voters_elects_nobody() -> None:
     assert Mentions(sentence) in [violation.sentence for violation in trace.violations]
 
 
+def test_a_candidate_counts_only_votes_that_were_granted_to_it() -> None:
+    trace = TraceBuilder(5)
+    trace.become_candidate("S1", 1)
+    trace.vote("S2", "S1", 1)
+    trace.become_candidate("S1", 2)
+    trace.emit(ev.VoteCounted, "S1", "S2", 2)
+    (violation,) = trace.violations
+    assert violation.property == "Elected by Majority"
+    assert violation.sentence == Mentions("S1 counted … vote … S2 … term 2 … S2 … not")
+
+
+@pytest.mark.parametrize("size", [3, 4, 5])
+def test_only_votes_that_were_sent_in_its_term_elect_a_leader(size: int, subtests) -> None:
+    voters = [f"S{number}" for number in range(2, size + 1)]
+    for terms in product([1, 2], repeat=len(voters)):
+        with subtests.test(terms=terms):
+            trace = TraceBuilder(size)
+            for term in (1, 2):
+                trace.become_candidate("S1", term)
+                for voter, voted_in in zip(voters, terms, strict=True):
+                    if voted_in == term:
+                        trace.vote(voter, "S1", term)
+            for voter in voters:
+                trace.emit(ev.VoteCounted, "S1", voter, 2)
+            trace.emit(ev.RoleChanged, "S1", LEADER, 2)
+            has_majority = 2 * (1 + terms.count(2)) > size
+            sentences = [violation.sentence for violation in trace.violations]
+            assert any("not a majority" in sentence for sentence in sentences) != has_majority
+            assert set(trace.violated) == ({"Elected by Majority"} if 1 in terms else set())
+
+
 def test_only_voters_count() -> None:
     assert (
         missing_majority(Configuration(("S1", "S2")), ("S1",))
@@ -178,16 +211,6 @@ def test_each_term_has_its_own_vote() -> None:
     trace.save("S3")
     trace.save("S3", vote="S2")
     assert trace.violated == []
-
-
-def test_a_candidate_counts_only_votes_that_were_granted_to_it() -> None:
-    trace = TraceBuilder(5)
-    trace.become_candidate("S1", 1)
-    trace.vote("S2", "S1", 1)
-    trace.become_candidate("S1", 2)
-    trace.emit(ev.VoteCounted, "S1", "S2", 2)
-    (violation,) = trace.violations
-    assert violation.sentence == Mentions("S1 counted … vote … S2 … term 2 … S2 voted … nobody")
 
 
 def test_a_server_may_grant_several_pre_votes() -> None:

@@ -6,7 +6,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import summary
-from raftcore.checks.linearizability import Verdict, check, history
+from raftcore.checks.linearizability import Verdict, check
+from raftcore.checks.linearizability.client_history import guaranteed_history
 from raftcore.checks.liveness.convergence import (
     check_answered,
     check_not_refused,
@@ -113,7 +114,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
             problems = (check_answered(cluster.view), *refusals)
             return next((problem.sentence for problem in problems if problem), "")
         if self.property == "Linearizability":
-            linearizability = check(history(cluster))
+            linearizability = check(guaranteed_history(cluster))
             is_refuted = linearizability.verdict is Verdict.NOT_LINEARIZABLE
             return linearizability.sentence if is_refuted else ""
         for violation in cluster.violations:

@@ -1,9 +1,10 @@
-"""Decides which lease reads are checked: those during which Raft guarantees leases (thesis 6.4.1).
+"""Decides which lease reads Raft guarantees to be up to date (thesis 6.4.1).
 
 A lease relies on clocks that drift by at most `Config.max_clock_drift`, and on servers that wait
 for an election timeout after they heard from a leader. A fault injector or a user can violate both.
-A lease read may then be stale through no fault of Raft, so it is exempt from the checks. All checks
-use LeasePolicy, so they agree on which reads are exempt.
+A lease read may then be stale through no fault of Raft, so it is exempt from Raft's invariants and
+from hunts. They all use LeasePolicy, so they agree on which reads are exempt. The history of such a
+run is still not linearizable.
 """
 
 from collections.abc import Iterable
@@ -74,7 +75,7 @@ class LeasePolicy:
         return self._violated_until_ms <= since_ms
 
     def is_exempt(self, command: Command, sent_ms: float) -> bool:
-        """Whether a command that is answered now is a lease read that must not be checked."""
+        """Whether a command that is answered now is a lease read that may be stale."""
         return is_read(command, ReadMode.LEASE, self._reads) and not self.held_since(sent_ms)
 
     @property

@@ -28,7 +28,6 @@ from raftcore.statemachine.display_text import value_text
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Get
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.wording import counted
 from widgets.figures.background import Background, background_of, fault_bars
 from widgets.figures.canvas import (
     BAR_LABEL,
@@ -64,7 +63,7 @@ OPEN_BAR_HEIGHT = 0.12
 """An operation without an outcome overlaps its client's later ones, so its bar is thin."""
 
 LEGEND_TEXT = "Filled: write. Hollow: read or failed write. Circle: linearization point."
-LONGEST_SENTENCE = 180
+LONGEST_SENTENCE = 210
 
 MAX_OPERATIONS = 2_000
 
@@ -122,7 +121,6 @@ class _HistoryPlot:
         background: Background,
     ) -> None:
         self._result = result
-        self._stale_read_count = sum(operation.stale for operation in operations)
         self._background = background
         visible_operations = _shown_operations(operations, result)
         self._operations = visible_operations
@@ -157,9 +155,6 @@ class _HistoryPlot:
         ]
         title = VERDICT_TITLES[self._result.verdict]
         sentence = clip(self._result.sentence, LONGEST_SENTENCE)
-        if self._result.verdict is Verdict.LINEARIZABLE and self._stale_read_count:
-            title = f"? {counted(self._stale_read_count, 'read')} not checked"
-            sentence = "without the reads that may be stale, the history is linearizable"
         note = f"{sentence[:1].upper()}{sentence[1:]}.\n{LEGEND_TEXT}"
         figure = canvas(traces, title, note, **BARS, **self._layout())
         height = figure.layout.margin.t + BOTTOM_PX + ROW_PX * (self._row_count - self._top)
@@ -377,8 +372,8 @@ class _HistoryPlot:
         end = inf if operation.ok is None else self._time_of(operation.ended)
         notes = [period(self._time_of(operation.began), end)]
         if operation.stale:
-            notes.append("a stale read, which proves nothing")
-        elif operation == self._result.cannot_follow:
+            notes.append("Raft allows this read to return an old value")
+        if operation == self._result.cannot_follow:
             notes.append("no order of the operations explains this outcome")
         return "<br>".join([plain(clip(str(operation))), *notes])
 
@@ -391,8 +386,7 @@ class _HistoryPlot:
         if is_answered_read or has_result:
             text += f" → {self._result_text(operation)}"
         failure_mark = " ✗" if operation.ok is False else ""
-        stale_mark = " stale" if operation.stale else ""
-        return plain(f"{text}{failure_mark}{stale_mark}")
+        return plain(f"{text}{failure_mark}")
 
     def _result_text(self, operation: Operation) -> str:
         value = operation.value

@@ -59,8 +59,6 @@ class _Prefix(Struct, frozen=True):
         # These writes stand in for the prefix: they give each key the value that it left.
         initial_writes = {}
         for operation in remaining_operations:
-            if operation.stale:
-                continue
             # Give up at a custom command, which may touch any key, and at an operation that must
             # come before part of the prefix.
             if isinstance(operation.command, Call) or operation.ended < self.latest_begin:

@@ -1,13 +1,12 @@
 """Checks a run while it continues: invariants, linearizability and convergence.
 
 A position is a number of events from the start of the trace. The history is the list of clients'
-operations. A contradiction is an operation that fits no valid order of that history. A lease read
-is exempt from that check if the assumption behind leases was violated, as by a drifting clock.
+operations. A contradiction is an operation that fits no valid order of that history. That check
+includes the reads that Raft allows to be stale, such as lease reads while a clock drifts.
 """
 
 from collections.abc import Mapping, Sequence
 from math import inf
-from operator import attrgetter
 from typing import Self
 
 from msgspec import UNSET, Struct
@@ -63,18 +62,16 @@ class ViolationReport(Struct, frozen=True):
         return self.violation.evidence[-1]
 
 
-class UncheckedLeaseReads(Struct, frozen=True):
-    """Lease reads that are exempt from linearizability.
+class UnsafeLeaseReads(Struct, frozen=True):
+    """Lease reads that Raft does not guarantee to be up to date.
 
     Attributes:
         reads: Their number.
         why: What had violated the assumption of leases before the latest one was answered.
-        contradiction: The violation if they were not exempt; None while the run plays.
     """
 
     reads: int
     why: str
-    contradiction: ViolationReport | None
 
 
 class CheckReport(Struct, frozen=True):
@@ -86,11 +83,10 @@ class CheckReport(Struct, frozen=True):
         first_violations: The first violation of each property in the whole run. Later ones mostly
             follow from it.
         operation_count: The length of the clients' history; 0 while the run plays.
-        stale_read_count: How many of these operations the check of linearizability ignores.
         result: Whether that history is linearizable; None while the run plays, or if the history is
             too long. A linearizable result may be that of a later position.
         has_state_invariants: Whether the servers' internal state is checked too.
-        unchecked_lease_reads: The reads that are exempt from linearizability.
+        unsafe_lease_reads: The lease reads that Raft does not guarantee.
         situations: The names of the situations that have occurred (raftcore.checks.coverage).
         overdue: What should have converged by now, and has not.
         known: What the lab knows about every server.
@@ -104,10 +100,9 @@ class CheckReport(Struct, frozen=True):
     violations: tuple[ViolationReport, ...] = ()
     first_violations: tuple[ViolationReport, ...] = ()
     operation_count: int = 0
-    stale_read_count: int = 0
     result: LinearizabilityResult | None = None
     has_state_invariants: bool = False
-    unchecked_lease_reads: UncheckedLeaseReads | None = None
+    unsafe_lease_reads: UnsafeLeaseReads | None = None
     situations: frozenset[str] = frozenset()
     overdue: NotConverged | None = None
     known: Facts = Facts.ALL
@@ -191,8 +186,6 @@ class RunChecker(TraceReader[_Savepoint]):
         self._contradictions: tuple[ViolationReport, ...] = ()
         """The latest violation of linearizability that was found; empty if there is none."""
         self._history_checker = HistoryChecker()
-        self._strict_history_checker = HistoryChecker()
-        """Checks the history as if no lease read were exempt."""
         self._linearizable_until = 0
         """The position up to which `_linearizable_result` shows the history to be linearizable."""
         self._linearizable_result = self._history_checker.check(())
@@ -228,7 +221,6 @@ class RunChecker(TraceReader[_Savepoint]):
             else None
         )
         result = None if operations is None else self._check_history(position, operations)
-        is_uncontradicted = result is not None and result.cannot_follow is None
         if result is not None and result.cannot_follow is not None:
             self._contradictions = (self._contradiction(result, result.cannot_follow),)
         contradictions = self._contradictions if paused else ()
@@ -242,12 +234,9 @@ class RunChecker(TraceReader[_Savepoint]):
             ),
             first_violations=(*self._first_violations.values(), *contradictions),
             operation_count=operation_count,
-            stale_read_count=sum(map(attrgetter("stale"), operations or ())),
             result=result,
             has_state_invariants=self._adapter.has_state_invariants,
-            unchecked_lease_reads=self._unchecked_lease_reads(
-                position, operations if is_uncontradicted else None
-            ),
+            unsafe_lease_reads=self._unsafe_lease_reads(position),
             situations=frozenset(
                 name
                 for name, first_position in self._situations.items()
@@ -325,33 +314,11 @@ class RunChecker(TraceReader[_Savepoint]):
             self._linearizable_result = result
         return self._linearizable_result
 
-    def _unchecked_lease_reads(
-        self, position: int, operations: tuple[Operation, ...] | None
-    ) -> UncheckedLeaseReads | None:
-        """The exempt lease reads up to this position.
-
-        If `operations` gives the history at that position, this also finds what the reads would
-        contradict.
-        """
+    def _unsafe_lease_reads(self, position: int) -> UnsafeLeaseReads | None:
         read_count = self._history.count_exempt_reads(position)
         if not read_count:
             return None
-        contradiction = self._check_exempt_reads(read_count, operations) if operations else None
-        return UncheckedLeaseReads(
-            read_count, self._history.exempt_reads[read_count - 1].why, contradiction
-        )
-
-    def _check_exempt_reads(
-        self, read_count: int, operations: tuple[Operation, ...]
-    ) -> ViolationReport | None:
-        """The violation that there would be if the first `read_count` exempt reads were checked."""
-        exempt_numbers = {read.number for read in self._history.exempt_reads[:read_count]}
-        strict_history = (
-            replace(operation, stale=False) if number in exempt_numbers else operation
-            for number, operation in enumerate(operations)
-        )
-        result = self._strict_history_checker.check(tuple(strict_history))
-        return self._contradiction(result, result.cannot_follow) if result.cannot_follow else None
+        return UnsafeLeaseReads(read_count, self._history.exempt_reads[read_count - 1].why)
 
     def _contradiction(
         self, result: LinearizabilityResult, operation: Operation

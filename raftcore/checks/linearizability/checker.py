@@ -16,7 +16,6 @@ from enum import StrEnum
 from itertools import accumulate
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from raftcore._support.reprs import BriefTuple, short_repr, summary
 from raftcore.checks.linearizability.client_history import Operation
@@ -27,7 +26,6 @@ from raftcore.vocabulary.commands import Call, StoreCommand, class_names
 from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import int_argument
-from raftcore.vocabulary.wording import counted
 
 BUDGET = 2_000_000
 """The default limit on steps; a step tries one operation."""
@@ -65,7 +63,6 @@ class LinearizabilityResult(Struct, frozen=True):
         steps: The number of steps that the search took.
         out_of_memory: Whether the search stopped at its memory limit.
         by_log_order: Whether only the log's order was tried, because of custom commands.
-        unchecked_reads: The number of reads that were left out, because they are marked as stale.
     """
 
     verdict: Verdict
@@ -74,7 +71,6 @@ class LinearizabilityResult(Struct, frozen=True):
     steps: int
     out_of_memory: bool = False
     by_log_order: bool = False
-    unchecked_reads: int = 0
 
     def __repr__(self) -> str:
         return summary(self, "verdict", "sentence")
@@ -90,8 +86,9 @@ class LinearizabilityResult(Struct, frozen=True):
         """The verdict in words, without a final period."""
         if self.cannot_follow is not None:
             key = key_text(_key(self.cannot_follow))
+            remark = ", as Raft allows for such a read" if self.cannot_follow.stale else ""
             return (
-                f"{self.cannot_follow} contradicts earlier answers: "
+                f"{self.cannot_follow} contradicts earlier answers{remark}: "
                 f"no order of the operations on {key}, each at a moment between its call "
                 "and its answer, explains them all"
             )
@@ -109,15 +106,9 @@ class LinearizabilityResult(Struct, frozen=True):
             )
         if self.verdict is Verdict.UNKNOWN:
             return f"undecided after {self.steps:,} steps; a larger budget may decide it"
-        text = (
+        return (
             "one order of the operations, each at a moment between its call and its answer, "
             "explains all answers"
-        )
-        if not self.unchecked_reads:
-            return text
-        return (
-            f"without {counted(self.unchecked_reads, 'read')} that may be stale (stale reads, and "
-            f"lease reads while leases were unsafe), {text}"
         )
 
 
@@ -125,7 +116,8 @@ class LinearizabilityResult(Struct, frozen=True):
 def check(history: Iterable[Operation], budget: int = BUDGET) -> LinearizabilityResult:
     """Check whether a history of client operations is linearizable.
 
-    All keys are absent at first. Operations that are marked as stale are ignored.
+    All keys are absent at first. Every read is judged, whatever its mode: a history in which a read
+    returns an overwritten value is not linearizable, even if Raft has broken no promise.
 
     A history with custom commands must be that of a whole run. Only the order of the log is tried,
     with the results that the servers computed. If it does not fit, the verdict is UNKNOWN.
@@ -155,13 +147,10 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
             f"a {type(history).__name__} is not a history; give the operations: "
             "check(history(cluster))"
         ) from None
-    all_operations = list(operations)
-    valid_operations = _validate_history(all_operations)
+    valid_operations = _validate_history(operations)
     if any(isinstance(operation.command, Call) for operation in valid_operations):
-        result = _check_log_order(valid_operations)
-    else:
-        result = _search(list(map(Search, _by_key(valid_operations).values())), steps)
-    return replace(result, unchecked_reads=len(all_operations) - len(valid_operations))
+        return _check_log_order(valid_operations)
+    return _search(list(map(Search, _by_key(valid_operations).values())), steps)
 
 
 def _check_log_order(operations: list[Operation]) -> LinearizabilityResult:
@@ -212,7 +201,7 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
 
 
 def _validate_history(history: Iterable[Operation]) -> list[Operation]:
-    """The operations without stale reads. Raises ConfigError if one is not valid."""
+    """The operations as a list. Raises ConfigError if one is not valid."""
     operations = []
     for number, operation in enumerate(history, 1):
         if not isinstance(operation, Operation):
@@ -230,8 +219,7 @@ def _validate_history(history: Iterable[Operation]) -> list[Operation]:
                 f"operation {number}, {operation}, ended at {operation.ended:g}, "
                 f"before it began at {operation.began:g}"
             )
-        if not operation.stale:
-            operations.append(operation)
+        operations.append(operation)
     return operations
 
 

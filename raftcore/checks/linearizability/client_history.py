@@ -50,7 +50,7 @@ class Operation(Struct, frozen=True):
         ok: Whether the command succeeded, or None if that is unknown.
         value: The key's value according to the answer, or UNSET if the answer has none. For a
             custom command, the answer itself.
-        stale: Whether this is a read that may return an old value, which `check` ignores.
+        stale: Whether Raft allows this read to return an old value. `check` judges it all the same.
         execution: In a run with custom commands, its place in the log and its effect, if known.
     """
 
@@ -89,8 +89,9 @@ class Operation(Struct, frozen=True):
 def history(run: Run) -> tuple[Operation, ...]:
     """Return the operations of all clients, in the order of their calls.
 
-    Reads with `ReadMode.STALE` are marked as stale, so `check` ignores them. So are lease reads
-    while clock drift or a forced timeout makes leases unsafe (thesis 6.4.1).
+    Reads with `ReadMode.STALE` are marked as `stale`, since Raft allows them to return an old
+    value. So are lease reads while clock drift or a forced timeout makes leases unsafe (thesis
+    6.4.1).
 
     Args:
         run: A cluster or a recording.
@@ -106,16 +107,19 @@ def history(run: Run) -> tuple[Operation, ...]:
     return BriefTuple(client_history.first(len(client_history)))
 
 
+def guaranteed_history(run: Run) -> list[Operation]:
+    """The operations that correct Raft keeps linearizable: all but the reads that may be stale."""
+    return [operation for operation in history(run) if not operation.stale]
+
+
 class ExemptRead(Struct, frozen=True):
-    """A lease read that is not checked.
+    """A lease read that Raft does not guarantee to be up to date.
 
     Attributes:
-        number: The operation's place in the order of calls, from 0.
         ended: The position of its answer in the trace.
         why: The reason why leases were not safe at that time.
     """
 
-    number: int
     ended: int
     why: str
 
@@ -143,7 +147,7 @@ class ClientHistory:
         has_calls: Whether the run has custom commands, so that operations need their `execution`.
 
     Attributes:
-        exempt_reads: The lease reads that are not checked, in the order of their answers.
+        exempt_reads: The lease reads that may be stale, in the order of their answers.
     """
 
     EVENT_TYPES = (Started, Invoked, Completed, *LEASE_EVENTS)
@@ -285,7 +289,7 @@ class ClientHistory:
             operation = replace(operation, execution=Execution(answer.index, ()))
         is_exempt = self._leases.is_exempt(answer.command, sent_ms)
         if is_exempt:
-            self.exempt_reads.append(ExemptRead(number, position, self._leases.violated_because))
+            self.exempt_reads.append(ExemptRead(position, self._leases.violated_because))
         self._operations[number] = replace(
             operation,
             ended=position,

@@ -23,7 +23,7 @@ from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
 from widgets.play.application_checks import ApplicationCheck
 from widgets.play.frame import Frame
-from widgets.play.run_checker import LINEARIZABLE, CheckReport, UncheckedLeaseReads, ViolationReport
+from widgets.play.run_checker import LINEARIZABLE, CheckReport, UnsafeLeaseReads, ViolationReport
 from widgets.text.error_text import violation_text
 from widgets.text.events import event_text
 from widgets.text.format import clip
@@ -41,7 +41,6 @@ from widgets.views.checks.tooltips import DETERMINISM, LINEARIZABILITY, OWN_INVA
 MAX_VIOLATIONS = 3
 
 MAY_STOP_NOTE = "If the lab has to stop checking a server, the Events tab says so."
-STALE_READS = "STALE reads are never checked. Without the unchecked reads, the run is linearizable."
 STEPS_ROW_NAME = "Figures 2 and 13"
 
 ABOUT_APPLICATION = {DeterministicCommands.name: DETERMINISM, CLIENT_PROGRAMS: OWN_PROGRAMS}
@@ -77,7 +76,7 @@ class ChecksPanel(View):
             rows += [steps_row(violated_properties, report), PRIVATE_STATE_ROW]
         if frame.view.config.bandwidth_mbps:
             rows.append({"name": "Liveness", "about": UNCHECKED_WITH_BANDWIDTH, "state": "skipped"})
-        lease_reads = report.unchecked_lease_reads
+        lease_reads = report.unsafe_lease_reads
         history_row = with_later_violation(
             linearizability_row(report), later_violations.get(LINEARIZABLE)
         )
@@ -89,7 +88,7 @@ class ChecksPanel(View):
                 for violation_report in report.visible_violations[:MAX_VIOLATIONS]
             ],
             "overdue": liveness_state(frame),
-            "unchecked": unchecked_reads_state(lease_reads, frame.view) if lease_reads else None,
+            "unchecked": unsafe_reads_state(lease_reads) if lease_reads else None,
         }
 
 
@@ -134,7 +133,7 @@ def invariant_row(
     description = f"{docstring} {invariant.section}".rstrip()
     if invariant.name in violated_properties:
         return {"name": invariant.name, "about": description, "state": "broken"}
-    if invariant is LeaseExcludesElection and report.unchecked_lease_reads:
+    if invariant is LeaseExcludesElection and report.unsafe_lease_reads:
         return {"name": invariant.name, "about": description, "state": "skipped"}
     if invariant.name in report.not_checked:
         reason = report.not_checked[invariant.name]
@@ -198,12 +197,6 @@ def linearizability_row(report: CheckReport) -> InvariantState:
         Verdict.UNKNOWN: "unknown",
     }
     result = report.result
-    if result is not None and result.verdict is Verdict.LINEARIZABLE and report.stale_read_count:
-        return {
-            "name": f"{LINEARIZABLE}: {counted(report.stale_read_count, 'read')} not checked",
-            "about": f"{LINEARIZABILITY} {STALE_READS}",
-            "state": "unknown",
-        }
     if result is not None:
         about = f"{LINEARIZABILITY} Now {result.sentence}."
         row: InvariantState = {
@@ -283,18 +276,10 @@ def overdue_state(overdue: NotConverged) -> FindingState:
     return {"title": title, "sentence": clip(overdue.sentence, 400) + ".", "events": []}
 
 
-def unchecked_reads_state(unchecked: UncheckedLeaseReads, view: ClusterView) -> FindingState:
-    """The lease reads that are not checked, the reason, and any contradiction among them."""
-    reads_are = "read is" if unchecked.reads == 1 else "reads are"
-    title = f"{unchecked.reads:,} lease {reads_are} not checked"
-    sentence = f"{unchecked.why} (thesis 6.4.1)."
-    if unchecked.contradiction is None:
-        return {"title": title, "sentence": sentence, "events": []}
-    subject = "It" if unchecked.reads == 1 else "They"
-    contradiction = unchecked.contradiction.violation.sentence
-    sentence += f" {subject} would violate {LINEARIZABLE}: {contradiction}."
+def unsafe_reads_state(lease_reads: UnsafeLeaseReads) -> FindingState:
+    """The lease reads that Raft does not guarantee, and the reason."""
     return {
-        "title": title,
-        "sentence": clip(sentence, 500),
-        "events": evidence_events(unchecked.contradiction, view),
+        "title": f"Raft does not guarantee {counted(lease_reads.reads, 'lease read')}",
+        "sentence": f"{lease_reads.why} (thesis 6.4.1).",
+        "events": [],
     }

@@ -8,7 +8,7 @@ VerdictName: TypeAlias = Literal["holds", "broken", "idle", "skipped", "ahead", 
 - "idle": nothing has happened yet that could violate the property.
 - "skipped": it is not checked for this Raft, or in this run.
 - "ahead": it is violated later than the moment shown.
-- "unknown": the check would take too long, or leaves out some reads.
+- "unknown": the check would take too long, or can't tell.
 - "waits": it is checked when the run is paused.
 """
 
@@ -74,7 +74,7 @@ class ChecksState(TypedDict):
         history: The verdict on the linearizability of the clients' history.
         broken: The violations to show with their evidence.
         overdue: A liveness problem, if there is one.
-        unchecked: The lease reads that could not be checked, if there are any.
+        unchecked: The lease reads that Raft does not guarantee, if there are any.
     """
 
     invariants: list[InvariantState]

@@ -3,9 +3,9 @@
 LINEARIZABILITY = (
     "Linearizable: each operation seems to happen at one moment between its call and its answer, "
     "on one copy of the store. "
-    "It is checked at each pause. Lease reads are checked only while clocks differ by at most "
-    "max_clock_drift and no server is "
-    "made to time out early: otherwise Raft does not guarantee them (thesis 6.4.1)."
+    "It is checked at each pause, with all reads. Raft does not guarantee it for STALE reads, nor "
+    "for lease reads while clocks differ by more than max_clock_drift or a server is made to time "
+    "out early (thesis 6.4.1)."
 )
 OWN_PROGRAMS = "None of your client programs fails an assert or ends with an exception."
 OWN_INVARIANT = (

@@ -30,8 +30,8 @@ class TabNote(NamedTuple):
 def checks_note(frame: Frame) -> TabNote:
     """The note on the Checks tab.
 
-    It counts the violated properties. If there are none, it counts the lease reads that were not
-    checked. If there are none of those either, it counts the properties that the run has exercised.
+    It counts the violated properties. If there are none, it counts the lease reads that may be
+    stale. If there are none of those either, it counts the properties that the run has exercised.
     """
     violated_properties = {
         report.violation.property for report in frame.check_report.visible_violations
@@ -40,7 +40,7 @@ def checks_note(frame: Frame) -> TabNote:
         violated_properties.add(violation.property)
     if violated_properties:
         return TabNote(f"{len(violated_properties)} violated", alarming=True)
-    if lease_reads := frame.check_report.unchecked_lease_reads:
+    if lease_reads := frame.check_report.unsafe_lease_reads:
         return TabNote(f"? {lease_reads.reads:,}")
     properties = checked_properties(frame.check_report)
     exercised_count = sum(

@@ -27,7 +27,12 @@ from raftcore.live.client import LiveClient, execute
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
 from raftcore.live.json_log import JsonLines
 from raftcore.live.wire import Status
-from raftcore.statemachine.command_text import ABSENT, format_command, parse_shell_value
+from raftcore.statemachine.command_text import (
+    ABSENT,
+    check_absent_spelling,
+    format_command,
+    parse_shell_value,
+)
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.commands import (
     VERBS,
@@ -324,7 +329,8 @@ def _fastest_loop() -> Callable[[], asyncio.AbstractEventLoop] | None:
 
 def _field_text(kind: type, field: str, word: str) -> str | None:
     """Convert a word on the command line to this field of a command. Only values are encoded."""
-    if field == "expected" and word == ABSENT:
+    if field == "expected" and word.upper() == ABSENT:
+        check_absent_spelling(word)
         return None
     return word if field == "key" else parse_shell_value(word, keeps_spelling=kind is Append)
 

@@ -4,7 +4,8 @@ GET x STALE selects a read mode, and CAS x ABSENT 1 expects that x has no value.
 
 A word needs quotes only if it contains spaces, is empty or begins with a quote: "…" with escapes as
 in JSON, or '…' without escapes. Curly quotes, which word processors and phones put in their place,
-work like '…'. In quotes, "ABSENT" is ordinary text.
+work like '…'. In quotes, "ABSENT" is ordinary text. CAS refuses a bare absent, which could be
+meant either way.
 
 A value in quotes is a string, and one that begins with [ or { is JSON, which may contain spaces.
 Any other word is a number, true, false or null if JSON would write it that way, and otherwise a
@@ -68,7 +69,7 @@ _CLOSING_QUOTE = re.compile(r"'(?!\S)")
 _TO_JSON = json.JSONEncoder(ensure_ascii=False).encode
 _FROM_JSON = json.JSONDecoder().raw_decode
 _END_OF_WORD = re.compile(_END, _FLAGS)
-_ABSENT_WORD = re.compile(ABSENT + _END, _FLAGS)
+_ABSENT_WORD = re.compile(f"(?P<word> {ABSENT} ) {_END}", _FLAGS | re.IGNORECASE)
 _WITH_EXPONENT = re.compile(r"-?[0-9](?:\.[0-9]+)?e[+-][0-9]+")
 _NEEDS_NO_QUOTES = re.compile(r"""[^\s"'“„‘]\S*""")
 
@@ -94,13 +95,23 @@ def parse_command(text: str, custom: Iterable[CustomCommand] = ()) -> Command:
         raise CommandError(f"there is no command {short_repr(verb)}; the commands are {examples}")
 
     arguments: list[Any] = [] if reader.is_at_end() else [reader.read_word()]
-    if kind is Cas and reader.read(_ABSENT_WORD):
+    if kind is Cas and (absent := reader.read(_ABSENT_WORD)):
+        check_absent_spelling(absent["word"])
         arguments.append(None)
     arguments.extend(reader.read_values(keeps_spelling=kind is Append))
     _check_argument_count(kind, len(arguments))
     if kind is Get and len(arguments) == 2:
         arguments[1] = _read_mode(arguments[1])
     return check_command(kind(*arguments))
+
+
+def check_absent_spelling(word: str) -> None:
+    """Raise CommandError if this expected value of a CAS is ABSENT, but not in capitals."""
+    if word != ABSENT and word.upper() == ABSENT:
+        raise CommandError(
+            f"{word} is ambiguous in a CAS; write {ABSENT} for a key that has no value, or "
+            f'"{word}" for that string'
+        )
 
 
 def parse_shell_value(argument: str, keeps_spelling: bool = False) -> str:
@@ -203,11 +214,12 @@ def format_command(
         if field == "mode":
             if content is not None:
                 words.append(content.name)
-        elif field == "expected" and content in (None, ABSENT):
-            # The bare word means "no value", so the string ABSENT needs quotes.
-            words.append(ABSENT if content is None else _TO_JSON(ABSENT))
+        elif field == "expected" and content is None:
+            words.append(ABSENT)
         elif not isinstance(content, str):
             raise CommandError(f"{short_repr(content)} is not text; write {short_repr(content)!r}")
+        elif field == "expected" and content.upper() == ABSENT:
+            words.append(_TO_JSON(content))  # without quotes, it would not be read as a string
         elif field == "key":
             words.append(format_key(content))
         else:

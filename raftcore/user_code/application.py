@@ -22,6 +22,7 @@ from raftcore._support.source_lines import is_user_code, user_frame
 from raftcore.statemachine.command_text import RESERVED_VERBS
 from raftcore.statemachine.store import MissingKeyError, Store
 from raftcore.user_code.errors import safe_repr
+from raftcore.user_code.invariant_code import check_can_fail, holds_by_returning_none
 from raftcore.user_code.names import name_rule
 from raftcore.user_code.parameters import Parameters
 from raftcore.user_code.timeout import limited
@@ -78,6 +79,7 @@ def invariants_by_name(invariants: AnyInvariants) -> dict[str, Function]:
     for name, function in by_name.items():
         if not takes_one_argument(function):
             raise ConfigError(f"the invariant {name} must take only the store: def {name}(store)")
+        check_can_fail(name, function)
     return by_name
 
 
@@ -102,7 +104,11 @@ def _by_name(argument: str, functions: object) -> dict[str, Function]:
         raise ConfigError(f"{argument}={short_repr(functions)} must be a list of functions")
     by_name: dict[str, Function] = {}
     for name, function in pairs:
-        runs_later = inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function)
+        runs_later = (
+            inspect.iscoroutinefunction(function)
+            or inspect.isgeneratorfunction(function)
+            or inspect.isasyncgenfunction(function)
+        )
         if runs_later or not callable(function):
             raise ConfigError(
                 f"{argument} must be functions without async or yield, not {short_repr(function)}"
@@ -295,6 +301,8 @@ class _InvariantCode(Struct, frozen=True):
     """The functions of the invariants. It is frozen, so savepoints share it."""
 
     by_name: Mapping[str, Function]
+    holding_by_none: frozenset[str]
+    """The names of the invariants that may return None, such as those that only assert."""
 
 
 class StoreInvariants:
@@ -307,7 +315,10 @@ class StoreInvariants:
             name: limited(function, timeout_s, f"the invariant {name}")
             for name, function in invariants.items()
         }
-        self._code = _InvariantCode(functions)
+        holding_by_none = frozenset(
+            name for name, function in invariants.items() if holds_by_returning_none(function)
+        )
+        self._code = _InvariantCode(functions, holding_by_none)
         self._checked_index: Index = 0
         self._holds: dict[str, bool] = {}
         """The latest verdict of each invariant that has had one."""
@@ -323,7 +334,7 @@ class StoreInvariants:
         for name, function in self._code.by_name.items():
             store = Store(kv_store, index=index, now_ms=at_ms)
             try:
-                problem = _find_problem(function, store)
+                problem = _find_problem(function, store, name in self._code.holding_by_none)
             except MissingKeyError as error:
                 if name not in self._holds:  # no verdict so far: its keys may not be written yet
                     continue
@@ -362,17 +373,17 @@ class StoreInvariants:
         return sentence
 
 
-def _find_problem(invariant: Function, store: Store) -> _Problem | None:
-    """Run an invariant, and return its problem, or None if it holds.
-
-    An invariant that consists of asserts returns None. That counts as holding.
-    """
+def _find_problem(invariant: Function, store: Store, may_return_none: bool) -> _Problem | None:
+    """Run an invariant, and return its problem, or None if it holds."""
     try:
         answer = invariant(store)
     except (MissingKeyError, RuleError):
         raise
     except Exception as error:  # noqa: BLE001  it is reported as a violation
         return _Problem(describe_error(error))
+    if answer is None and not may_return_none:
+        text = "returned None, but asserts nothing, so a function that it calls may lack a `return`"
+        return _Problem(text, is_wrong_type=True)
     holds = True if answer is None else as_bool(answer)
     if holds is None:
         answer_text = f"{_one_line_text(answer)} ({type(answer).__name__})"

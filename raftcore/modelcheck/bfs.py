@@ -22,7 +22,7 @@ from raftcore.modelcheck.symmetry import SymmetricTransitions, Symmetry, Symmetr
 from raftcore.modelcheck.transitions import NondeterministicRule, TransitionTable
 from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterminism_message
 from raftcore.user_code.errors import hide_wrapper_frames
-from raftcore.vocabulary.errors import ConfigError, RuleError
+from raftcore.vocabulary.errors import ConfigError, RuleError, UnknownOutcomeError
 from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.wording import counted
@@ -34,6 +34,8 @@ _NO_PREDECESSOR = -1
 @public_class
 class ExploreResult(Struct, frozen=True, kw_only=True):
     """The result of `explore`, with the same statistics that TLC reports.
+
+    As a condition, it is true if the search has `passed`.
 
     Attributes:
         bounds: The bounds of the model.
@@ -65,6 +67,12 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
 
     def __repr__(self) -> str:
         return summary(self, "distinct_states", "depth", verdict=self._verdict)
+
+    def __bool__(self) -> bool:
+        """Whether all invariants hold. Raises UnknownOutcomeError if the search could not tell."""
+        if self.violation is None and not self.passed:
+            raise UnknownOutcomeError(f"the result is neither true nor false. {self._verdict}")
+        return self.passed
 
     @property
     def states_per_s(self) -> float:

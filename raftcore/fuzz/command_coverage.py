@@ -148,7 +148,7 @@ class CommandCoverage(Struct):
             lines.append(f"commands that no longer succeeded after the faults ended: {stuck_text}")
         return [*lines, lengths]
 
-    def warnings(self) -> list[str]:
+    def untested(self) -> list[str]:
         """A sentence for each command that never succeeded."""
         if self.runs and not self._verbs():
             return [
@@ -160,7 +160,8 @@ class CommandCoverage(Struct):
         failing_verbs = [verb for verb in self._verbs() if not self.outcomes[verb, SUCCEEDED]]
         return [
             f"the command {verb} never succeeded ({self._counts(verb)}), so the hunt has not "
-            "tested its effect. Check the setup and what the clients send"
+            "tested its effect. Check the setup and what the clients send, or leave it out of the "
+            "hunt"
             for verb in failing_verbs
         ]
 

@@ -86,6 +86,11 @@ class RunStatistics:
         names = (*unchecked_invariants(self.known), *state_invariant_names)
         return tuple(name for name in names if name not in self.observed_rules)
 
+    def is_hidden(self, name: str) -> bool:
+        """Whether the nodes report too little to check this property or rule in full."""
+        is_step_rule = name in tuple(SafetyRule)
+        return name in self.not_checked or (is_step_rule and not checks_all_step_rules(self.known))
+
     def summary(self, wanted: str | None) -> str:
         """The properties that were violated, or else what the runs have exercised and missed.
 
@@ -96,15 +101,13 @@ class RunStatistics:
     def _verdict(self, wanted: str | None) -> str:
         runs = counted(self.runs, "run")
         undecided_text = f", {self.undecided:,} undecided" if self.undecided else ""
-        unchecked_names = self.not_checked
         if self.failed:
             return "\n".join(
                 [f"{runs}{undecided_text}: {len(self.failed):,} failed", *self._violated()]
             )
         if wanted in self.observed_rules:
             return f"{runs}{undecided_text}: no violation of {wanted}"
-        is_step_rule = wanted in tuple(SafetyRule)
-        if wanted in unchecked_names or (is_step_rule and not checks_all_step_rules(self.known)):
+        if wanted and self.is_hidden(wanted):
             return (
                 f"{runs}: {wanted} was not checked, because the nodes do not report the data it "
                 "needs"

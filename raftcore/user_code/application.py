@@ -301,24 +301,23 @@ class _InvariantCode(Struct, frozen=True):
     """The functions of the invariants. It is frozen, so savepoints share it."""
 
     by_name: Mapping[str, Function]
-    holding_by_none: frozenset[str]
-    """The names of the invariants that may return None, such as those that only assert."""
+    originals: Mapping[str, Function]
+    """The functions as the user wrote them, without the time limit."""
 
 
 class StoreInvariants:
     """Checks the user's invariants once for each index, on the first server that applies it."""
 
-    __slots__ = ("_checked_index", "_code", "_holds")
+    __slots__ = ("_checked_index", "_code", "_holds", "_holds_by_none")
 
     def __init__(self, invariants: Mapping[str, Function], timeout_s: float) -> None:
         functions = {
             name: limited(function, timeout_s, f"the invariant {name}")
             for name, function in invariants.items()
         }
-        holding_by_none = frozenset(
-            name for name, function in invariants.items() if holds_by_returning_none(function)
-        )
-        self._code = _InvariantCode(functions, holding_by_none)
+        self._code = _InvariantCode(functions, invariants)
+        self._holds_by_none: dict[str, bool] = {}
+        """Whether None is a proper result, for each invariant that has returned it."""
         self._checked_index: Index = 0
         self._holds: dict[str, bool] = {}
         """The latest verdict of each invariant that has had one."""
@@ -331,10 +330,10 @@ class StoreInvariants:
             return []
         self._checked_index = index
         verdicts = []
-        for name, function in self._code.by_name.items():
+        for name in self._code.by_name:
             store = Store(kv_store, index=index, now_ms=at_ms)
             try:
-                problem = _find_problem(function, store, name in self._code.holding_by_none)
+                problem = self._find_problem(name, store)
             except MissingKeyError as error:
                 if name not in self._holds:  # no verdict so far: its keys may not be written yet
                     continue
@@ -347,6 +346,23 @@ class StoreInvariants:
                 verdicts.append(InvariantVerdict(name, holds, sentence))
                 self._holds[name] = holds
         return verdicts
+
+    def _find_problem(self, name: str, store: Store) -> _Problem | None:
+        """Run an invariant, and return its problem, or None if it holds."""
+        try:
+            answer = self._code.by_name[name](store)
+        except (MissingKeyError, RuleError):
+            raise
+        except Exception as error:  # noqa: BLE001  it is reported as a violation
+            return _Problem(describe_error(error))
+        if answer is not None:
+            return _problem_of_answer(answer)
+        if name not in self._holds_by_none:
+            self._holds_by_none[name] = holds_by_returning_none(self._code.originals[name])
+        if self._holds_by_none[name]:
+            return None
+        text = "returned None, but asserts nothing; add the missing `return` to it or to its helper"
+        return _Problem(text, is_wrong_type=True)
 
     def _sentence(
         self,
@@ -373,18 +389,8 @@ class StoreInvariants:
         return sentence
 
 
-def _find_problem(invariant: Function, store: Store, may_return_none: bool) -> _Problem | None:
-    """Run an invariant, and return its problem, or None if it holds."""
-    try:
-        answer = invariant(store)
-    except (MissingKeyError, RuleError):
-        raise
-    except Exception as error:  # noqa: BLE001  it is reported as a violation
-        return _Problem(describe_error(error))
-    if answer is None and not may_return_none:
-        text = "returned None, but asserts nothing, so a function that it calls may lack a `return`"
-        return _Problem(text, is_wrong_type=True)
-    holds = True if answer is None else as_bool(answer)
+def _problem_of_answer(answer: object) -> _Problem | None:
+    holds = as_bool(answer)
     if holds is None:
         answer_text = f"{_one_line_text(answer)} ({type(answer).__name__})"
         text = f"must return True, False or None, but returned {answer_text}"

@@ -8,6 +8,7 @@ from typing import Any, TypeAlias
 from raftcore._support.arguments import takes_one_argument
 from raftcore._support.reprs import short_repr
 from raftcore.user_code.application import Function, Functions
+from raftcore.user_code.missing_await import check_awaits
 from raftcore.vocabulary.errors import ConfigError
 
 AnyPrograms: TypeAlias = Function | Functions | None
@@ -80,3 +81,4 @@ def _check_program(name: object, function: object) -> None:
             f"{program_title(name)} must take only the client: async def {name}(client). "
             "functools.partial can supply other arguments"
         )
+    check_awaits(program_title(name), function)

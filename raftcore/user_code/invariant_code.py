@@ -1,7 +1,7 @@
 """Reads the code of a user's invariant, to find out whether it can fail.
 
 An invariant fails by returning False or by raising. So one that lacks its `return` would always
-pass. Only the bytecode is read, since a function that was typed at a prompt has no source.
+pass.
 
 Code that is not read here, such as a library's, is assumed to be able to raise. So an invariant is
 never refused for using a helper.
@@ -19,11 +19,13 @@ from types import (
     FunctionType,
     MethodDescriptorType,
     MethodType,
+    NoneType,
     WrapperDescriptorType,
 )
 from typing import Any
 
 from raftcore._support.source_lines import is_user_code
+from raftcore.user_code.bytecode import TRUTH_TESTS, function_of, inner_code
 from raftcore.vocabulary.errors import ConfigError
 
 _COMPUTED = object()
@@ -33,6 +35,11 @@ _UNKNOWN = object()
 """Stands for a variable that has not been assigned yet."""
 
 _COMPARISONS = "COMPARE_OP", "CONTAINS_OP", "IS_OP"
+
+_CONSTANTS = "LOAD_CONST", "LOAD_COMMON_CONSTANT"
+
+_PLAIN_TYPES = frozenset({NoneType, bool, int, float, str, tuple, list, dict, set, CodeType})
+"""Their attributes are not worth a search, since they hold none of the user's code."""
 
 _HARMLESS_CALLABLES = (
     type,
@@ -49,16 +56,22 @@ _ADVICE = 'return its condition, as in `return store["ada"] >= 0`, or assert it'
 
 def check_can_fail(name: str, invariant: Callable[..., Any]) -> None:
     """Raise ConfigError if the invariant can never fail, or ignores one of its comparisons."""
-    function = _function_of(invariant)
+    function = function_of(invariant)
     if function is None:
         return
     code = function.__code__
     for instruction, next_instruction in pairwise(dis.get_instructions(code)):
+        assert instruction.positions
+        line = instruction.positions.lineno
         if instruction.opname in _COMPARISONS and next_instruction.opname == "POP_TOP":
-            assert instruction.positions
             raise ConfigError(
-                f"the invariant {name} does not use the result of its comparison in line "
-                f"{instruction.positions.lineno}; {_ADVICE}"
+                f"the invariant {name} does not use the result of its comparison in line {line}; "
+                f"{_ADVICE}"
+            )
+        if instruction.opname == "BUILD_TUPLE" and next_instruction.opname in TRUTH_TESTS:
+            raise ConfigError(
+                f"the invariant {name} tests a tuple in line {line}, which is always true; write "
+                '`assert condition, "message"` without parentheses, or return the condition'
             )
     if not _can_return_false(code) and not any(map(_may_raise, _reachable_values(invariant))):
         raise ConfigError(
@@ -83,23 +96,13 @@ def holds_by_returning_none(invariant: Callable[..., Any]) -> bool:
     return False
 
 
-def _function_of(invariant: object) -> FunctionType | None:
-    """The Python function that a call of the invariant runs, if there is one."""
-    if isinstance(invariant, partial):
-        return _function_of(invariant.func)
-    if inspect.ismethod(invariant):
-        return _function_of(invariant.__func__)
-    function = invariant if inspect.isfunction(invariant) else type(invariant).__call__
-    return function if inspect.isfunction(function) else None
-
-
 def _results(code: CodeType) -> Iterator[object]:
     """Yield each constant that the code may return, and _COMPUTED for other results."""
     for previous, instruction in pairwise(dis.get_instructions(code)):
         if instruction.opname == "RETURN_CONST":  # Python 3.12 and 3.13
             yield instruction.argval
         elif instruction.opname == "RETURN_VALUE":
-            yield previous.argval if previous.opname == "LOAD_CONST" else _COMPUTED
+            yield previous.argval if previous.opname in _CONSTANTS else _COMPUTED
             if instruction.is_jump_target:  # the branches of an expression share this `return`
                 yield _COMPUTED
 
@@ -116,7 +119,7 @@ def _may_raise(value: object) -> bool:
     if inspect.isfunction(value):
         return not is_user_code(value.__code__.co_filename)
     if callable(value) and not isinstance(value, _HARMLESS_CALLABLES):
-        return _function_of(value) is None
+        return function_of(value) is None
     return value is _UNKNOWN
 
 
@@ -132,7 +135,7 @@ def _reachable_values(invariant: object) -> Iterator[object]:
             if isinstance(value, CodeType):
                 attribute_names.update(value.co_names)
         # A name that was only just found may belong to an object that was found earlier.
-        owners += values
+        owners += [value for value in values if type(value) not in _PLAIN_TYPES]
         parts = [part for value in values for part in _parts(value)]
         parts += [part for owner in owners for part in _attributes(owner, attribute_names)]
         values = list({id(part): part for part in parts if id(part) not in seen_ids}.values())
@@ -152,17 +155,14 @@ def _parts(value: object) -> list[object]:
     if inspect.isfunction(value) and is_user_code(value.__code__.co_filename):
         return [value.__code__, value.__defaults__, value.__kwdefaults__, *_variables(value)]
     if isinstance(value, CodeType):
-        return list(_inner_code(value))
+        return list(inner_code(value))
     if isinstance(value, dict):
         return list(value.values())
     return list(value) if isinstance(value, list | tuple | set | frozenset) else []
 
 
 def _attributes(owner: object, names: set[str]) -> list[object]:
-    """The attributes with these names, if `owner` is a module, a class or an object of one."""
-    is_built_in = type(owner).__module__ == "builtins"
-    if is_built_in and not (inspect.ismodule(owner) or inspect.isclass(owner)):
-        return []
+    """The attributes with these names, without running a property."""
     return [inspect.getattr_static(owner, name, None) for name in names]
 
 
@@ -173,16 +173,8 @@ def _variables(function: FunctionType) -> Iterator[object]:
             yield cell.cell_contents
         except ValueError:
             yield _UNKNOWN
-    for code in (function.__code__, *_inner_code(function.__code__)):
+    for code in (function.__code__, *inner_code(function.__code__)):
         for instruction in dis.get_instructions(code):
             if instruction.opname == "LOAD_GLOBAL":
                 name = instruction.argval
                 yield function.__globals__.get(name, getattr(builtins, name, _UNKNOWN))
-
-
-def _inner_code(code: CodeType) -> Iterator[CodeType]:
-    """Yield the code of the nested functions and comprehensions, at any depth."""
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield constant
-            yield from _inner_code(constant)

@@ -216,11 +216,6 @@ async def forgets_forever(client):
         client.get("x")  # here
 
 
-async def forgets_helper(client):
-    claimer(client)
-    await client.set("x", 1)
-
-
 async def sleeps_in_asyncio(client):
     with suppress(Exception):
         await asyncio.sleep(1)  # here
@@ -279,12 +274,6 @@ def test_a_mistake_is_an_error_with_its_line_with_or_without_an_event_loop(progr
     check()
     asyncio.run(as_in_a_notebook())
     gc.collect()  # or Python warns during a later test
-
-
-def test_python_warns_of_a_helper_that_is_not_awaited():
-    with pytest.warns(RuntimeWarning, match="claimer"):
-        cluster = run(forgets_helper, 1)
-    assert cluster.client().get("x") == 1
 
 
 async def jobs(client):

@@ -177,8 +177,9 @@ def test_a_version_needs_its_server() -> None:
 @pytest.mark.parametrize("argument, text", [("commands", "SPIN"), ("invariants", "SET x 1")])
 def test_an_endless_loop_is_stopped(argument, text) -> None:
     def spin(store):
-        while True:
+        while "y" not in store:
             store.get("x")
+        return store["y"] > 0
 
     cluster = Cluster(size=1, rules=Rulebook(timeout_s=0.1), **{argument: [spin]})
     with pytest.raises(RuleError, match=r"line \d+ of .*test_application"):

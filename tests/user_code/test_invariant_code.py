@@ -10,6 +10,7 @@ import pytest
 from helpers.mentions import Mentions
 
 from raftcore import Cluster
+from raftcore.fuzz import hunt
 from raftcore.vocabulary.errors import ConfigError
 
 HELPERS = """
@@ -32,7 +33,6 @@ CHECKS = [require_solvent]
 
 CANNOT_FAIL = [
     "pass",
-    "return True",
     "store['ada'] >= 0",
     "0 <= store['ada'] <= 9",
     "sum(store.values()) == LIMITS['ada']",
@@ -42,10 +42,15 @@ CANNOT_FAIL = [
     "if store['ada'] < 0: print('debt')",
     "if store['ada'] >= 0: return True",
     "if 'ada' not in store: return True\nis_solvent(store)",
-    "if 'bo' in store: return store['bo'] >= 0\nstore['ada'] >= 0",
-    "assert 'ada' in store\nstore['ada'] >= 0",
     "return forgets_return(store)",
     "return (value >= 0 for value in store.values())",
+]
+
+FLAWS_IN_OWN_CODE = [
+    "return True",
+    "if 'bo' in store: return store['bo'] >= 0\nstore['ada'] >= 0",
+    "assert 'ada' in store\nstore['ada'] >= 0",
+    "if (store['ada'] >= 0, 'debt'): return True\nreturn False",
 ]
 
 CAN_FAIL = [
@@ -99,6 +104,26 @@ def test_an_invariant_that_cannot_fail_never_passes(form: str, body: str) -> Non
     else:
         return
     assert message == Mentions("no_debt … return")
+
+
+@pytest.mark.parametrize("form", ["function", "method", "callable", "partial"])
+@pytest.mark.parametrize("body", FLAWS_IN_OWN_CODE)
+def test_a_condition_without_effect_is_refused(form: str, body: str) -> None:
+    with pytest.raises(ConfigError, match=r"no_debt .*return"):
+        Cluster(invariants={"no_debt": invariant_of(form, body)})
+
+
+def test_an_assert_with_its_message_in_parentheses_is_refused() -> None:
+    with pytest.warns(SyntaxWarning):
+        invariant = invariant_of("function", "assert (store['ada'] >= 0, 'debt')")
+    with pytest.raises(ConfigError, match="always true"):
+        Cluster(invariants=[invariant])
+
+
+def test_a_hunt_refuses_such_an_invariant_too() -> None:
+    invariant = invariant_of("function", "store['ada'] >= 0")
+    with pytest.raises(ConfigError, match="return"):
+        hunt(invariants=[invariant], requests=["SET ada -5"], seeds=1, cores=1)
 
 
 @pytest.mark.parametrize("form, body", list(product(FORMS, CAN_FAIL)))

@@ -42,6 +42,7 @@ def with_command(act):
 def with_invariant(act):
     def holds(store):
         act()
+        return "z" not in store
 
     return {"invariants": [holds]}
 

@@ -2,8 +2,7 @@
 
 import pytest
 
-from raftcore import PRODUCTION, Cluster, ConfigError
-from raftcore.checks import check, history
+from raftcore import Cluster, ConfigError
 
 GUESSES = {
     "cluster.set": "client().set",
@@ -52,17 +51,6 @@ def test_a_wiped_server_is_to_be_replaced_by_a_new_one():
     cluster.wipe(name)
     cluster.restart(name)
     assert "create_server" in str(cluster.violations[0])
-
-
-@pytest.mark.parametrize("clock_rate, unchecked_count", [(1, 0), (0.1, 1)])
-def test_a_verdict_counts_the_reads_that_it_left_out(clock_rate: float, unchecked_count: int):
-    cluster = Cluster(size=3, config=PRODUCTION, reads="lease")
-    cluster.client().set("city", "Oslo")
-    cluster.set_clock_rate(cluster.leader, clock_rate)
-    cluster.client().get("city")
-    result = check(history(cluster))
-    assert result.unchecked_reads == unchecked_count
-    assert ("without 1 read" in result.sentence) == bool(unchecked_count)
 
 
 @pytest.mark.parametrize("name", ["stop_clients", "start_logging", "set_color", "create_topic"])

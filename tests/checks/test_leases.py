@@ -1,6 +1,4 @@
-"""The lease policy, and that invariants, `history`, the lab, fuzzing and the EDN export all follow
-it.
-"""
+"""The lease policy, and what invariants, `history`, the lab, fuzzing and the EDN export say."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -32,7 +30,7 @@ from raftcore.vocabulary.events import (
     TimerSet,
 )
 from widgets.play.frame import Frame
-from widgets.play.run_checker import LINEARIZABLE, RunChecker
+from widgets.play.run_checker import RunChecker
 from widgets.views.checks.checks_panel import ChecksPanel
 
 LEASES = Config(
@@ -93,14 +91,16 @@ def verdicts(cluster: Cluster, folder: Path, rules: AnyRules = None) -> dict[str
 
 
 @pytest.mark.parametrize("slow, fast", [(0.7736, 1.0), (1 / 1.1, 1.1)])
-def test_lease_reads_are_not_checked_while_clocks_differ_too_much(
+def test_a_stale_read_with_a_wrong_clock_is_not_linearizable_but_no_fault_of_raft(
     slow: float, fast: float, tmp_path: Path
 ) -> None:
     cluster = stale_lease_read(slow, fast)
     read = history(cluster)[-1]
     assert (read.command, read.value, read.stale) == (Get("x"), None, True)
     said = verdicts(cluster, tmp_path)
-    assert said == dict.fromkeys(said, True)
+    passing_parts = {part for part, is_correct in said.items() if is_correct}
+    # The EDN file holds only the reads that Raft guarantees.
+    assert passing_parts == {"violations", "recorded violations", "hunt", "EDN"}
 
 
 @pytest.mark.slow
@@ -324,28 +324,29 @@ def pause_at(cluster: Cluster, position: int) -> dict:
     )
 
 
-def test_the_lab_reports_unchecked_lease_reads_and_what_they_would_contradict() -> None:
+def test_the_lab_reports_a_stale_lease_read_and_why_raft_allows_it() -> None:
     cluster = stale_lease_read(0.5, 1.0)
     old = next(event.server for event in cluster.trace if isinstance(event, ClockRateChanged))
     other = next(name for name in cluster.server_ids if name != old)
     picture = pause_at(cluster, len(cluster.trace))
-    assert (picture["history"]["state"], picture["broken"]) == ("unknown", [])
+    assert picture["history"]["state"] == "broken"
+    (violation,) = picture["broken"]
+    assert violation["sentence"] == Mentions("C2 GET x … contradicts earlier … no … x")
     said = picture["unchecked"]
-    assert said["title"] == "1 lease read is not checked"
+    assert said["title"] == Mentions("not guarantee 1 lease read")
     assert said["sentence"] == Mentions(
-        f"clock … {old} … rate 0.5 … {other} … rate 1 … differ … max_clock_drift=0.1 (thesis "
-        f"6.4.1) … violate {LINEARIZABLE} … C2 GET x … contradicts earlier … no … x"
+        f"clock … {old} … rate 0.5 … {other} … rate 1 … differ … max_clock_drift=0.1"
     )
-    answer = said["events"][-1]
+    answer = violation["events"][-1]
     assert isinstance(cluster.trace[answer["position"]], Completed)
     assert pause_at(cluster, answer["position"])["unchecked"] is None
 
 
-def test_a_playing_lab_reports_unchecked_lease_reads_without_a_contradiction() -> None:
+def test_a_playing_lab_counts_the_lease_reads_that_raft_does_not_guarantee() -> None:
     cluster = stale_lease_read(0.5, 1.0)
-    said = RunChecker(cluster).report_at(len(cluster.trace), paused=False).unchecked_lease_reads
+    said = RunChecker(cluster).report_at(len(cluster.trace), paused=False).unsafe_lease_reads
     assert said
-    assert (said.reads, said.contradiction) == (1, None)
+    assert said.reads == 1
 
 
 def test_checked_reads_and_stale_reads_are_not_reported() -> None:

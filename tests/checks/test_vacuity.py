@@ -10,7 +10,7 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.vacuity import exercised
 from raftcore.fuzz import FaultMix, hunt
 from raftcore.fuzz.runner import run_seed
-from raftcore.vocabulary.errors import ControlError
+from raftcore.vocabulary.errors import ControlError, RuleError
 
 
 def test_the_premise_of_each_property_is_a_situation() -> None:
@@ -104,7 +104,16 @@ def test_hunt_reports_the_properties_that_no_run_has_exercised() -> None:
 
 
 def test_hunt_for_one_property_reports_how_many_runs_have_exercised_it() -> None:
-    words = words_of(seeds=3, size=3, faults="commands", wanted="Joint Quorum")
+    words: list[str] = []
+    with pytest.raises(RuleError, match="no run exercised Joint Quorum"):
+        hunt(
+            seeds=3,
+            size=3,
+            faults="commands",
+            wanted="Joint Quorum",
+            cores=1,
+            on_progress=words.append,
+        )
     assert words[:-1] == [f"seed {seed}: Joint Quorum was not exercised" for seed in range(3)]
     assert words[-1] == "3 runs: no violation of Joint Quorum; exercised in 0"
     assert words_of(seeds=[7], size=3, wanted="Election Safety") == [

@@ -19,7 +19,7 @@ def commands(
         st.builds(Get, keys, st.none() | st.sampled_from(ReadMode)),
         st.builds(Delete, keys),
         st.builds(Append, keys, values),
-        st.builds(Cas, keys, values | st.sampled_from([None, "ABSENT"]), values),
+        st.builds(Cas, keys, values | st.sampled_from([None, "ABSENT", "absent"]), values),
     )
 
 

@@ -21,7 +21,7 @@ from raftcore.modelcheck.bounds import UNTIMED
 from raftcore.modelcheck.canonical import canonicalize
 from raftcore.server import Server
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
+from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, UnknownOutcomeError
 from raftcore.vocabulary.events import Synced
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -492,3 +492,10 @@ class HasUnknownState(Server):
 def test_fields_of_a_server_subclass_are_part_of_its_state() -> None:
     with pytest.raises(TypeError, match="cannot be compared"):
         explore(Bounds(rules=Rulebook(server=HasUnknownState)))
+
+
+def test_a_result_is_true_only_if_the_search_has_passed() -> None:
+    assert explore(Bounds(size=2, terms=1, commands=0))
+    assert not explore(Bounds(rules=PLANTED_BUGS["3"].rules, commands=0))
+    with pytest.raises(UnknownOutcomeError, match="incomplete"):
+        bool(explore(Bounds(), limit=10))

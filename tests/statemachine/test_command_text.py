@@ -225,3 +225,12 @@ def test_a_value_that_is_not_text_is_refused_with_an_example(value: object) -> N
 
 def test_a_list_may_mix_texts_and_commands() -> None:
     assert parse_commands("commands", ["SET x 1", Get("x")], ()) == (Set("x", "1"), Get("x"))
+
+
+@pytest.mark.parametrize("word", ["absent", "Absent", "aBSENT"])
+def test_a_bare_absent_in_other_case_is_refused_only_as_the_expected_value(word: str) -> None:
+    with pytest.raises(CommandError, match=f'write ABSENT .* "{word}"'):
+        parse_command(f"cas x {word} 1")
+    command = parse_command(f'cas {word} "{word}" {word}')
+    assert command == Cas(word, word, word)
+    assert parse_command(format_command(command)) == command

@@ -16,7 +16,6 @@ from solutions.plain_raft import PlainRaft
 from raftcore import Cluster
 from raftcore.checks.liveness.overdue import overdue
 from raftcore.checks.state_invariants import STATE_INVARIANTS
-from raftcore.checks.violation import Violation
 from raftcore.cluster.scripting import run_until_view
 from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.fuzz import hunt
@@ -32,7 +31,7 @@ from widgets.play.commands import AskAboutEvent
 from widgets.play.frame import Frame
 from widgets.play.questions import resolve
 from widgets.play.run_adapter import adapt_run
-from widgets.play.run_checker import RunChecker, UncheckedLeaseReads, ViolationReport
+from widgets.play.run_checker import RunChecker
 from widgets.text.cluster_status import cluster_status
 from widgets.text.events import event_text
 from widgets.text.messages import message_text
@@ -447,15 +446,3 @@ def test_a_question_claims_only_what_an_opaque_node_reports():
     position, event = first_commit(run)
     question, _ = resolve(AskAboutEvent(position), run, run.view)
     assert event_text(event, run.view) in question(run.view)
-
-
-def test_evidence_for_lease_reads_claims_only_what_an_opaque_node_reports():
-    run = opaque_run()
-    position, event = first_commit(run)
-    violation = Violation("Linearizable", event.at_ms, "a stale read", (), (position,))
-    reads = UncheckedLeaseReads(1, "a slow clock", ViolationReport(violation, ((position, event),)))
-    frame = frame_of(run)
-    report = replace(frame.check_report, unchecked_lease_reads=reads)
-    state = ChecksPanel().view_state(replace(frame, check_report=report))
-    [evidence] = state["unchecked"]["events"]
-    assert evidence["text"] == event_text(event, run.view)

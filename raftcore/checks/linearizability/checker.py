@@ -86,9 +86,9 @@ class LinearizabilityResult(Struct, frozen=True):
         """The verdict in words, without a final period."""
         if self.cannot_follow is not None:
             key = key_text(_key(self.cannot_follow))
-            remark = ", as Raft allows for such a read" if self.cannot_follow.stale else ""
+            remark = ", a read that may be stale," if self.cannot_follow.stale else ""
             return (
-                f"{self.cannot_follow} contradicts earlier answers{remark}: "
+                f"{self.cannot_follow}{remark} contradicts earlier answers: "
                 f"no order of the operations on {key}, each at a moment between its call "
                 "and its answer, explains them all"
             )

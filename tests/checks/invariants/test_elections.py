@@ -8,6 +8,8 @@ import pytest
 from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder
 
+from raftcore import FIGURE_2, Cluster
+from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.invariants.elections import missing_majority
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
@@ -128,6 +130,17 @@ def test_only_votes_that_were_sent_in_its_term_elect_a_leader(size: int, subtest
             sentences = [violation.sentence for violation in trace.violations]
             assert any("not a majority" in sentence for sentence in sentences) != has_majority
             assert set(trace.violated) == ({"Elected by Majority"} if 1 in terms else set())
+
+
+def test_a_rule_that_counts_an_old_vote_does_not_violate_vote_once() -> None:
+    cluster = Cluster(size=3, seed=1, config=FIGURE_2, rules=PLANTED_BUGS["10"].rules)
+    cluster.set_timers({"S1": 10, "S2": 250, "S3": 250})
+    cluster.run_for(33)  # the votes of term 1 are on their way back
+    cluster.time_out("S1")
+    cluster.run_to(47)
+    states = [(server.role is LEADER, server.current_term) for server in cluster.servers.values()]
+    assert states == [(True, 2), (False, 1), (False, 1)]
+    assert {violation.property for violation in cluster.violations} == {"Elected by Majority"}
 
 
 def test_only_voters_count() -> None:

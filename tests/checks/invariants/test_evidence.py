@@ -157,7 +157,8 @@ def vote_is_sent_before_it_is_synced(trace: TraceBuilder) -> Evidence:
 
 def vote_for_another_candidate_is_counted(trace: TraceBuilder) -> Evidence:
     trace.become_candidate("S3", 1)
-    return trace.vote("S2", "S3", 1), trace.emit(ev.VoteCounted, "S1", "S2", 1)
+    trace.vote("S2", "S3", 1)
+    return (trace.emit(ev.VoteCounted, "S1", "S2", 1),)
 
 
 def vote_of_nobody_is_counted(trace: TraceBuilder) -> Evidence:
@@ -272,8 +273,6 @@ X = Set("x", "1")
         ("Joint Quorum", joint_configuration_is_committed_by_one_server),
         ("Joint Quorum", joint_configuration_elects_with_one_vote),
         ("Vote Once", vote_is_sent_before_it_is_synced),
-        ("Vote Once", vote_for_another_candidate_is_counted),
-        ("Vote Once", vote_of_nobody_is_counted),
         ("Vote Once", synced_vote_is_lost),
         ("Monotonic Term", synced_term_is_lost),
         ("Log Matching", kept_entries_do_not_follow_the_snapshot),
@@ -292,6 +291,8 @@ X = Set("x", "1")
         ("Client Integrity", unknown_command_is_answered),
         ("Legal Transitions", follower_becomes_leader),
         ("Elected by Majority", leader_has_one_vote),
+        ("Elected by Majority", vote_for_another_candidate_is_counted),
+        ("Elected by Majority", vote_of_nobody_is_counted),
         ("Terms Ordered", server_appends_an_entry_of_a_later_term),
         ("Terms Ordered", terms_go_back_along_a_log),
         ("Monotonic Match", match_index_decreases_though_a_restart_lost_nothing),

@@ -141,19 +141,8 @@ def test_only_a_stale_read_violates_linearizability_in_a_partition() -> None:
     assert stale.done()
     assert stale.result() == "old"
     operations = history(cluster)
-    assert check(operations).verdict is Verdict.LINEARIZABLE
-    believed = [
-        Operation(
-            operation.client,
-            operation.command,
-            operation.began,
-            operation.ended,
-            operation.ok,
-            operation.value,
-        )
-        for operation in operations
-    ]
-    assert check(believed).cannot_follow == believed[-1]
+    assert check(operations).cannot_follow == operations[-1]
+    assert check(operations[:-1]).verdict is Verdict.LINEARIZABLE
 
 
 # ---- lost answers
@@ -272,8 +261,7 @@ def test_a_lease_read_with_a_wrong_clock_is_marked_as_stale() -> None:
         True,
         [False, False],
     )
-    assert check(history(cluster)).verdict is Verdict.LINEARIZABLE
-    assert str(check((*others, replace(read, stale=False))).cannot_follow) == "C1 GET x -> old"
+    assert check(history(cluster)).cannot_follow == read
     assert not cluster.violations  # Raft guarantees leases only within max_clock_drift
 
 

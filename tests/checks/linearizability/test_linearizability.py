@@ -168,11 +168,12 @@ def test_the_first_of_two_equal_unanswered_writes_may_happen_before_the_second_b
     )
 
 
-def test_stale_reads_are_ignored() -> None:
-    stale = replace(read(None, 3, 4), stale=True)
-    assert verdict(wrote("1", 1, 2), stale) is Verdict.LINEARIZABLE
-    assert "stale" in check([wrote("1", 1, 2), stale]).sentence
-    assert verdict(wrote("1", 1, 2), replace(stale, stale=False)) is Verdict.NOT_LINEARIZABLE
+@pytest.mark.parametrize("stale", [True, False])
+def test_a_read_is_judged_even_if_raft_allows_it_to_be_stale(stale: bool) -> None:
+    result = check([wrote("1", 1, 2), replace(read(None, 3, 4), stale=stale)])
+    assert result.verdict is Verdict.NOT_LINEARIZABLE
+    assert ("may be stale" in result.sentence) == stale
+    assert verdict(wrote("1", 1, 2), replace(read("1", 3, 4), stale=stale)) is Verdict.LINEARIZABLE
 
 
 def test_an_easy_key_refutes_a_history_with_a_hard_one() -> None:

@@ -17,7 +17,7 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import StopWorkload
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.wording import counted
+from raftcore.vocabulary.wording import counted, join_with_and
 
 SUCCEEDED = "succeeded"
 REFUSED = "refused"
@@ -149,21 +149,28 @@ class CommandCoverage(Struct):
         return [*lines, lengths]
 
     def untested(self) -> list[str]:
-        """A sentence for each command that never succeeded."""
-        if self.runs and not self._verbs():
+        """A sentence for each command that was sent but never succeeded."""
+        if self.runs and not self.outcomes:
             return [
                 (
                     "the clients sent no command, so the hunt has not tested them. Check if an "
                     "`except` in a client program hides a mistake"
                 )
             ]
-        failing_verbs = [verb for verb in self._verbs() if not self.outcomes[verb, SUCCEEDED]]
+        sent_verbs = sorted({verb for verb, _ in self.outcomes})
         return [
             f"the command {verb} never succeeded ({self._counts(verb)}), so the hunt has not "
-            "tested its effect. Check the setup and what the clients send, or leave it out of the "
-            "hunt"
-            for verb in failing_verbs
+            "tested its effect. Check the setup and what the clients send, or don't send it"
+            for verb in sent_verbs
+            if not self.outcomes[verb, SUCCEEDED]
         ]
+
+    def unsent(self) -> str:
+        """A sentence that names the custom commands that no client sent, or ""."""
+        verbs = sorted(self.expected - {verb for verb, _ in self.outcomes})
+        if not verbs:
+            return ""
+        return f"no client sent {join_with_and(verbs)}, so the hunt tested only the other commands"
 
     def _verbs(self) -> list[str]:
         return sorted(self.expected | {verb for verb, _ in self.outcomes})

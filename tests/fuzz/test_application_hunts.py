@@ -61,15 +61,10 @@ def test_a_correct_bank_passes_and_each_history_is_decided() -> None:
 
 def test_without_a_setup_the_summary_names_the_exception_and_the_idle_invariant() -> None:
     messages: list[str] = []
-    assert hunt_bank(setup=[], on_progress=messages.append) is None
+    with pytest.raises(RuleError, match="money_is_kept was never checked"):
+        hunt_bank(setup=[], on_progress=messages.append)
     assert "KeyError" in messages[-1]
     assert "not exercised: money_is_kept" in messages[-1]
-
-
-def test_an_exception_and_an_idle_invariant_are_warnings_at_the_call() -> None:
-    with pytest.warns(UserWarning, match="KeyError|TRANSFER|money_is_kept") as caught:
-        assert hunt_bank(setup=[], on_progress=None) is None
-    assert [warning.filename for warning in caught] == [__file__] * 3
 
 
 def test_a_nondeterministic_command_is_not_blamed_on_raft() -> None:

@@ -45,10 +45,13 @@ def wait_at_first(me: NodeState) -> None:
     pre_vote.start_pre_vote(me)
 
 
+MAJORITY = "Elected by Majority"
+
+
 @pytest.fixture(scope="module")
 def found() -> Counterexample:
     """A vote that is counted in another term."""
-    result = hunt(PLANTED_BUGS["10"].rules, seeds=200, wanted="Vote Once", cores=1)
+    result = hunt(PLANTED_BUGS["10"].rules, seeds=200, wanted=MAJORITY, cores=1)
     assert result
     return result
 
@@ -59,12 +62,12 @@ def test_no_action_of_a_shrunk_failure_can_be_left_out(found: Counterexample) ->
     assert 1 <= len(actions) <= 6
     assert len(actions) < found.actions
     until_ms = found.violation.at_ms + 1_000
-    repeated = replay(found.scenario, found.rules, "Vote Once", until_ms)
+    repeated = replay(found.scenario, found.rules, MAJORITY, until_ms)
     assert repeated
     assert repeated.violation == found.violation
     for place in range(len(actions)):
         shorter = replace(found.scenario, actions=actions[:place] + actions[place + 1 :])
-        again = replay(shorter, found.rules, "Vote Once", until_ms)
+        again = replay(shorter, found.rules, MAJORITY, until_ms)
         assert again is None or again.signature != repeated.signature
 
 
@@ -89,7 +92,7 @@ def test_counterexample_opens_as_a_cluster(found: Counterexample) -> None:
     assert cluster.now_ms == found.violation.at_ms
     assert found.violation in cluster.violations
     assert cluster.scenario.actions == found.scenario.actions
-    assert f"seed {found.seed}: Vote Once" in str(found)
+    assert f"seed {found.seed}: {MAJORITY}" in str(found)
 
 
 def test_counterexample_as_code_repeats_the_run(found: Counterexample) -> None:
@@ -141,7 +144,7 @@ def test_two_cores_find_the_same_and_leave_no_process(found: Counterexample) -> 
     """Also if the seeds have no end."""
     assert (
         hunt(
-            PLANTED_BUGS["10"].rules, seeds=count(), wanted="Vote Once", cores=2, on_progress=silent
+            PLANTED_BUGS["10"].rules, seeds=count(), wanted=MAJORITY, cores=2, on_progress=silent
         )
         == found
     )

@@ -9,6 +9,7 @@ from helpers.samples import sample
 from raftcore import ConfigError, Refused
 from raftcore.actions import StartWorkload, Submit
 from raftcore.fuzz import hunt, silent
+from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import Invoked
 
 LEASE_MS = 30_000
@@ -190,12 +191,12 @@ def test_the_summary_has_the_counts_that_the_programs_saw() -> None:
     assert all(count and f" {count} {outcome}" in lines[-1] for outcome, count in seen.items())
 
 
-def test_a_hunt_warns_if_a_hidden_mistake_prevents_every_command() -> None:
+def test_a_hunt_does_not_pass_if_a_hidden_mistake_prevents_every_command() -> None:
     async def careless(client: Any) -> None:
         with suppress(Exception):
             await client.set("owner", client.missing)
 
-    with pytest.warns(UserWarning, match="no command"):
+    with pytest.raises(RuleError, match="no command"):
         hunt(workload=careless, seeds=1, cores=1)
 
 
@@ -212,9 +213,8 @@ def test_a_failure_names_the_variable_that_carries_state_between_runs() -> None:
         with suppress(TimeoutError):
             await client.get(keys[0])
 
-    with pytest.warns(UserWarning, match="names_seen") as caught:
+    with pytest.raises(RuleError, match="changed names_seen, which"):
         search({"workload": visitor})
-    assert [warning.filename for warning in caught] == [__file__]
 
 
 def test_worker_processes_run_a_program_that_they_cannot_import() -> None:

@@ -174,17 +174,16 @@ def test_correct_programs_pass_however_long_they_take(name: str) -> None:
     assert search(CORRECT[name], seeds=[0, 1, 2, 4]) is None
 
 
-def test_a_program_may_back_off_for_longer_than_the_hunt_waits() -> None:
-    assert search(LOCK | {"workload": hold_after_backoff}, seeds=LOST_ANSWERS) is None
+def test_a_program_that_backs_off_for_longer_than_the_hunt_waits_is_not_a_violation() -> None:
+    with pytest.raises(RuleError, match=r"no violation.*\n.*if they may rightly wait"):
+        search(LOCK | {"workload": hold_after_backoff}, seeds=LOST_ANSWERS)
 
 
-def test_a_hunt_warns_if_most_runs_have_no_verdict_on_unfinished_programs() -> None:
+def test_a_hunt_does_not_pass_if_most_runs_have_no_verdict_on_unfinished_programs() -> None:
     application = {"workload": [impatient_writer, reader], "ignore": "Client Programs"}
     failing = search(application, ignore=()).seed
-    with pytest.warns(UserWarning, match=r"Termination|never succeeded") as caught:
-        assert search(application, seeds=[failing], on_progress=None) is None
-    assert any("reader" in str(one.message) and "0 of 1" in str(one.message) for one in caught)
-    # pytest turns a warning into an error
+    with pytest.raises(RuleError, match=r"reader .* Termination .* 0 of 1"):
+        search(application, seeds=[failing])
     assert search({"workload": barrier}, seeds=[1], on_progress=None) is None
 
 
@@ -212,7 +211,8 @@ def test_a_deadlock_that_needs_no_fault_is_not_blamed_on_faults() -> None:
 
 def test_the_summary_says_where_a_program_waits_that_never_finishes() -> None:
     lines: list[str] = []
-    assert search({"workload": reader}, seeds=[2], on_progress=lines.append) is None
+    with pytest.raises(RuleError, match="deadlock"):
+        search({"workload": reader}, seeds=[2], on_progress=lines.append)
     (wait,) = (line for line in lines[-1].splitlines() if "GET result" in line)
     assert "reader" in wait
     assert line_of_retry() in wait
@@ -222,7 +222,8 @@ def test_a_program_that_raises_is_reported_and_not_the_one_that_waits_for_it() -
     application = {"workload": [impatient_writer, reader]}
     found = search(application)
     assert found.violation.property == "Client Programs"
-    assert search(application, seeds=[found.seed], ignore="Client Programs") is None
+    with pytest.raises(RuleError, match="no violation"):
+        search(application, seeds=[found.seed], ignore="Client Programs")
 
 
 def test_the_summary_names_the_commands_that_endless_programs_are_stuck_on() -> None:

@@ -3,10 +3,12 @@
 A property is "exercised" if a run got into a state in which it could have been violated.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 
 from raftcore.fuzz.application import TERMINATION
 from raftcore.fuzz.reports.run_statistics import RunStatistics
+from raftcore.user_code.application import Function
+from raftcore.user_code.bytecode import can_return
 
 
 def untested_properties(
@@ -33,9 +35,18 @@ def untested_properties(
         )
 
 
-def unjudged_programs(statistics: RunStatistics, endless_names: set[str]) -> Iterator[str]:
-    """Yield a sentence for unfinished programs that seem endless, or that few runs could judge."""
-    unfinished_names = statistics.commands.unfinished.keys()
+def unjudged_programs(
+    statistics: RunStatistics, programs: Mapping[str, Function], endless_in_trial: set[str]
+) -> Iterator[str]:
+    """Yield a sentence for unfinished programs that seem stuck, or that few runs could judge.
+
+    `endless_in_trial` are those that did not finish in the run without faults before the hunt. A
+    program without a way out of its `while True` is not meant to finish, so it is left out.
+    """
+    unfinished_names = {
+        name for name in statistics.commands.unfinished if can_return(programs[name])
+    }
+    endless_names = endless_in_trial | statistics.endless
     for name in sorted(unfinished_names & endless_names):
         yield (
             f"{name} did not finish even without faults, so it may have a deadlock. At the end of "

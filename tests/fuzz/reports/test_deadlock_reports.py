@@ -1,4 +1,4 @@
-"""A hunt explains a deadlock that it finds, and warns of programs that it can't judge."""
+"""A hunt explains a deadlock that it finds, and does not pass programs that it can't judge."""
 
 import re
 from typing import Any
@@ -13,6 +13,7 @@ from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import replay
 from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.user_code.rulebook import Rulebook
+from raftcore.vocabulary.errors import RuleError
 from tests.helpers.mentions import Mentions
 
 POLL_MS = 10_000
@@ -118,15 +119,12 @@ def test_a_counterexample_names_exactly_the_changed_settings(seed: int | None) -
 
 
 @pytest.mark.parametrize("programs", [[waiter], [writer, waiter], [one_winner]])
-def test_a_hunt_warns_of_a_program_that_never_finishes(programs: list[Any]) -> None:
-    with pytest.warns(UserWarning, match="Termination") as caught:
-        assert hunt(workload=programs, size=1, seeds=[2], cores=1) is None
-    (warning,) = caught
-    assert str(warning.message) == Mentions(f"{programs[-1].__name__} … GET first … ignore")
-    assert "writer" not in str(warning.message)
-    assert warning.filename == __file__
+def test_a_hunt_does_not_pass_a_program_that_never_finishes(programs: list[Any]) -> None:
+    with pytest.raises(RuleError, match="Termination") as caught:
+        hunt(workload=programs, size=1, seeds=[2], cores=1)
+    assert str(caught.value) == Mentions(f"{programs[-1].__name__} … GET first … ignore")
+    assert "writer" not in str(caught.value)
 
-    # pytest turns a warning into an error.
     assert hunt(workload=programs, size=1, seeds=[2], cores=1, ignore="Termination") is None
 
 
@@ -138,20 +136,18 @@ async def unlucky_waiter(client: Any) -> None:
 
 
 @pytest.mark.parametrize("programs", [[unlucky_waiter], [unlucky_waiter, writer]])
-def test_a_hunt_warns_of_a_deadlock_that_only_some_seeds_have(programs: list[Any]) -> None:
+def test_a_hunt_does_not_pass_a_deadlock_that_only_some_seeds_have(programs: list[Any]) -> None:
     seeds = [2, 5, 17]  # Only the last one gets stuck.
-    with pytest.warns(UserWarning, match="Termination") as caught:
-        assert hunt(workload=programs, clients=len(programs), size=1, seeds=seeds, cores=1) is None
-    (warning,) = caught
-    assert str(warning.message) == Mentions("unlucky_waiter … deadlock … GET first")
+    with pytest.raises(RuleError, match="Termination") as caught:
+        hunt(workload=programs, clients=len(programs), size=1, seeds=seeds, cores=1)
+    assert str(caught.value) == Mentions("unlucky_waiter … deadlock … GET first")
 
 
-def test_a_hunt_does_not_warn_of_a_program_that_finishes_long_after_a_fault() -> None:
+def test_a_hunt_passes_a_program_that_finishes_long_after_a_fault() -> None:
     async def slow_retrier(client: Any) -> None:
         try:
             await client.set("first", 1)
         except TimeoutError:
             await client.sleep(50_000)
 
-    # pytest turns a warning into an error.
     assert hunt(workload=slow_retrier, size=1, seeds=[2, 5], cores=1) is None

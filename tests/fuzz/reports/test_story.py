@@ -12,6 +12,7 @@ from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.reports.story import steps_of
 from raftcore.fuzz.runs.guided_run import run_type_of
+from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import Acted
 from tests.helpers.transfers import SETUP, money_is_kept, open_bank, transfer
 
@@ -96,13 +97,13 @@ def test_each_command_counts_once_with_its_outcome() -> None:
 
 
 @pytest.mark.parametrize("wanted", [None, "Deterministic Commands"])
-def test_a_hunt_warns_of_each_command_that_no_client_succeeded_with(wanted: str | None) -> None:
+def test_a_hunt_names_each_command_that_no_client_succeeded_with(wanted: str | None) -> None:
     def once(store: Any) -> None:
         if "done" in store:
             raise Refused
         store["done"] = True
 
-    with pytest.warns(UserWarning, match="never succeeded") as caught:
+    with pytest.raises(RuleError, match="never succeeded") as caught:
         hunt(
             commands={"transfer": transfer, "once": once, "unsent": burn, "prepare": burn},
             setup=[*SETUP, "ONCE", "PREPARE"],
@@ -111,8 +112,7 @@ def test_a_hunt_warns_of_each_command_that_no_client_succeeded_with(wanted: str 
             seeds=4,
             cores=1,
         )
-    verbs = [re.findall("[A-Z]{3,}", str(warning.message)) for warning in caught]
-    assert verbs == [["CAS"], ["ONCE"], ["UNSENT"]]
+    assert re.findall("[A-Z]{3,}", str(caught.value)) == ["CAS", "ONCE"]
 
 
 def test_the_commands_of_client_programs_are_steps() -> None:

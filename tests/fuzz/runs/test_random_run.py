@@ -107,7 +107,7 @@ WRONG_RULES = {
         "Leader Completeness",
     ),
     "votes twice a term": (Rules(answer_request_vote=vote_twice), "Vote Once"),
-    "votes counted for another term": (PLANTED_BUGS["10"].rules, "Vote Once"),
+    "votes counted for another term": (PLANTED_BUGS["10"].rules, "Elected by Majority"),
     "older terms committed by counting": (PLANTED_BUGS["1"].rules, "Commit Only Own Term"),
     "truncates at every append": (PLANTED_BUGS["5"].rules, "Committed Is Durable"),
     "commits up to its own end": (PLANTED_BUGS["7"].rules, "State Machine Safety"),

@@ -99,8 +99,7 @@ def test_a_stale_read_with_a_wrong_clock_is_not_linearizable_but_no_fault_of_raf
     assert (read.command, read.value, read.stale) == (Get("x"), None, True)
     said = verdicts(cluster, tmp_path)
     passing_parts = {part for part, is_correct in said.items() if is_correct}
-    # The EDN file holds only the reads that Raft guarantees.
-    assert passing_parts == {"violations", "recorded violations", "hunt", "EDN"}
+    assert passing_parts == {"violations", "recorded violations", "hunt"}
 
 
 @pytest.mark.slow

@@ -143,9 +143,7 @@ def run_the_test(found: Counterexample, fails: bool, correct: Callable[[str], st
 def test_two_cores_find_the_same_and_leave_no_process(found: Counterexample) -> None:
     """Also if the seeds have no end."""
     assert (
-        hunt(
-            PLANTED_BUGS["10"].rules, seeds=count(), wanted=MAJORITY, cores=2, on_progress=silent
-        )
+        hunt(PLANTED_BUGS["10"].rules, seeds=count(), wanted=MAJORITY, cores=2, on_progress=silent)
         == found
     )
     assert multiprocessing.active_children() == []

@@ -9,6 +9,7 @@ from helpers.samples import sample
 
 from raftcore import Cluster, ConditionNotReached, ControlError, Refused
 from raftcore.fuzz import hunt, silent
+from raftcore.vocabulary.errors import RuleError
 
 POLL_MS = 1_000
 

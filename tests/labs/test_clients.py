@@ -76,9 +76,9 @@ def test_a_lease_outlasts_its_leadership_if_the_clock_is_slow():
     student.click("NextNotable")
     assert student.sentence == Mentions("S1 answers C1 … lease … its own clock")
     student.step_until(lambda: not student.view.pending)
-    assert student.sentence == Mentions("C1 is told … x is 1 … stale")
+    assert student.sentence == Mentions("Linearizable is violated … C1 GET x -> 1 … stale")
     student.play_for(500)
-    assert not student.violated
+    assert not student.cluster.violations
     assert latest_answer(student) == ("C1", "1")
     assert student.leaders == {"S1": 1, "S3": 2}
     assert student.values("x") == ["1", "2", "2"]

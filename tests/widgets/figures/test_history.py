@@ -172,11 +172,3 @@ def test_two_writes_in_a_row_are_two_bars_with_different_texts():
     bars = traces(history_figure(cluster))["operations"]
     assert set(bars.marker.line.color).isdisjoint(bars.marker.color)
     assert bars.text[0] != bars.text[1]
-
-
-def test_a_history_with_an_unchecked_read_gets_no_tick():
-    cluster = Cluster(size=3, seed=3)
-    cluster.client("C1").set("x", 1)
-    assert "✓" in history_figure(cluster).layout.title.text
-    cluster.submit("GET x STALE").result()
-    assert "✓" not in history_figure(cluster).layout.title.text

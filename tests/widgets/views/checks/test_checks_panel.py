@@ -133,20 +133,18 @@ def test_the_tab_counts_the_invariants_that_hold_and_were_exercised():
     assert checks_note(rows_to_frame(cluster)) == (f"✓ {states.count('holds')}", False)
 
 
-def test_a_lease_read_that_is_not_checked_gets_no_tick():
+def test_a_lease_read_of_an_old_value_is_not_linearizable():
     cluster = RECIPES["Stale lease read"].cluster()
     cluster.run_for(50)
-    assert drawn(cluster)["history"]["state"] == "unknown"
+    assert drawn(cluster)["history"]["state"] == "broken"
     assert "✓" not in checks_note(rows_to_frame(cluster)).text
 
 
-def test_a_history_with_a_stale_read_gets_no_tick():
+def test_a_read_in_the_mode_stale_gets_a_tick_if_it_was_up_to_date():
     cluster = Cluster(size=3, seed=3)
     cluster.client("C1").set("x", 1)
-    cluster.client("C1").get("x")
+    assert cluster.submit("GET x STALE", through=cluster.leader).result() == 1
     assert drawn(cluster)["history"]["state"] == "holds"
-    cluster.submit("GET x STALE").result()
-    assert drawn(cluster)["history"]["state"] == "unknown"
 
 
 def test_linearizability_is_not_exercised_without_reads():

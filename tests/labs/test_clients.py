@@ -78,7 +78,7 @@ def test_a_lease_outlasts_its_leadership_if_the_clock_is_slow():
     student.step_until(lambda: not student.view.pending)
     assert student.sentence == Mentions("Linearizable is violated … C1 GET x -> 1 … stale")
     student.play_for(500)
-    assert not student.cluster.violations
+    assert not student.violated  # Raft has broken no promise
     assert latest_answer(student) == ("C1", "1")
     assert student.leaders == {"S1": 1, "S3": 2}
     assert student.values("x") == ["1", "2", "2"]

@@ -137,9 +137,8 @@ def test_a_rule_that_counts_an_old_vote_does_not_violate_vote_once() -> None:
     cluster.set_timers({"S1": 10, "S2": 250, "S3": 250})
     cluster.run_for(33)  # the votes of term 1 are on their way back
     cluster.time_out("S1")
-    for _ in range(3):  # a run stops at each violation
-        cluster.run_to(47)
-    states = [(server.role is LEADER, server.current_term) for server in cluster.servers.values()]
+    cluster.run_to(47)
+    states = [(server.role == LEADER, server.current_term) for server in cluster.servers.values()]
     assert states == [(True, 2), (False, 1), (False, 1)]
     assert {violation.property for violation in cluster.violations} == {"Elected by Majority"}
 

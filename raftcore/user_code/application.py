@@ -22,6 +22,7 @@ from raftcore._support.source_lines import is_user_code, user_frame
 from raftcore.statemachine.command_text import RESERVED_VERBS
 from raftcore.statemachine.store import MissingKeyError, Store
 from raftcore.user_code.errors import safe_repr
+from raftcore.user_code.invariant_code import check_can_fail, holds_by_returning_none
 from raftcore.user_code.names import name_rule
 from raftcore.user_code.parameters import Parameters
 from raftcore.user_code.timeout import limited
@@ -78,6 +79,7 @@ def invariants_by_name(invariants: AnyInvariants) -> dict[str, Function]:
     for name, function in by_name.items():
         if not takes_one_argument(function):
             raise ConfigError(f"the invariant {name} must take only the store: def {name}(store)")
+        check_can_fail(name, function)
     return by_name
 
 
@@ -102,7 +104,11 @@ def _by_name(argument: str, functions: object) -> dict[str, Function]:
         raise ConfigError(f"{argument}={short_repr(functions)} must be a list of functions")
     by_name: dict[str, Function] = {}
     for name, function in pairs:
-        runs_later = inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function)
+        runs_later = (
+            inspect.iscoroutinefunction(function)
+            or inspect.isgeneratorfunction(function)
+            or inspect.isasyncgenfunction(function)
+        )
         if runs_later or not callable(function):
             raise ConfigError(
                 f"{argument} must be functions without async or yield, not {short_repr(function)}"
@@ -295,19 +301,23 @@ class _InvariantCode(Struct, frozen=True):
     """The functions of the invariants. It is frozen, so savepoints share it."""
 
     by_name: Mapping[str, Function]
+    originals: Mapping[str, Function]
+    """The functions as the user wrote them, without the time limit."""
 
 
 class StoreInvariants:
     """Checks the user's invariants once for each index, on the first server that applies it."""
 
-    __slots__ = ("_checked_index", "_code", "_holds")
+    __slots__ = ("_checked_index", "_code", "_holds", "_holds_by_none")
 
     def __init__(self, invariants: Mapping[str, Function], timeout_s: float) -> None:
         functions = {
             name: limited(function, timeout_s, f"the invariant {name}")
             for name, function in invariants.items()
         }
-        self._code = _InvariantCode(functions)
+        self._code = _InvariantCode(functions, invariants)
+        self._holds_by_none: dict[str, bool] = {}
+        """Whether None is a proper result, for each invariant that has returned it."""
         self._checked_index: Index = 0
         self._holds: dict[str, bool] = {}
         """The latest verdict of each invariant that has had one."""
@@ -320,10 +330,10 @@ class StoreInvariants:
             return []
         self._checked_index = index
         verdicts = []
-        for name, function in self._code.by_name.items():
+        for name in self._code.by_name:
             store = Store(kv_store, index=index, now_ms=at_ms)
             try:
-                problem = _find_problem(function, store)
+                problem = self._find_problem(name, store)
             except MissingKeyError as error:
                 if name not in self._holds:  # no verdict so far: its keys may not be written yet
                     continue
@@ -336,6 +346,23 @@ class StoreInvariants:
                 verdicts.append(InvariantVerdict(name, holds, sentence))
                 self._holds[name] = holds
         return verdicts
+
+    def _find_problem(self, name: str, store: Store) -> _Problem | None:
+        """Run an invariant, and return its problem, or None if it holds."""
+        try:
+            answer = self._code.by_name[name](store)
+        except (MissingKeyError, RuleError):
+            raise
+        except Exception as error:  # noqa: BLE001  it is reported as a violation
+            return _Problem(describe_error(error))
+        if answer is not None:
+            return _problem_of_answer(answer)
+        if name not in self._holds_by_none:
+            self._holds_by_none[name] = holds_by_returning_none(self._code.originals[name])
+        if self._holds_by_none[name]:
+            return None
+        text = "returned None, but asserts nothing; add the missing `return` to it or to its helper"
+        return _Problem(text, is_wrong_type=True)
 
     def _sentence(
         self,
@@ -362,18 +389,8 @@ class StoreInvariants:
         return sentence
 
 
-def _find_problem(invariant: Function, store: Store) -> _Problem | None:
-    """Run an invariant, and return its problem, or None if it holds.
-
-    An invariant that consists of asserts returns None. That counts as holding.
-    """
-    try:
-        answer = invariant(store)
-    except (MissingKeyError, RuleError):
-        raise
-    except Exception as error:  # noqa: BLE001  it is reported as a violation
-        return _Problem(describe_error(error))
-    holds = True if answer is None else as_bool(answer)
+def _problem_of_answer(answer: object) -> _Problem | None:
+    holds = as_bool(answer)
     if holds is None:
         answer_text = f"{_one_line_text(answer)} ({type(answer).__name__})"
         text = f"must return True, False or None, but returned {answer_text}"

@@ -8,10 +8,11 @@ into one gesture. A range, such as the election timeout, has two sliders: its st
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from itertools import count
 from math import isclose
 from typing import NamedTuple
 
-from msgspec import UNSET, Struct
+from msgspec import UNSET, Struct, field
 from msgspec.structs import replace
 
 from raftcore.vocabulary import actions as act
@@ -19,6 +20,8 @@ from raftcore.vocabulary.actions import TIMING, Action, given_fields
 from raftcore.vocabulary.commands import Cas
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.link_state import Link
+
+_gesture_numbers = count()
 
 
 class Gesture(Struct, frozen=True, eq=False, gc=False):
@@ -28,11 +31,13 @@ class Gesture(Struct, frozen=True, eq=False, gc=False):
         at_ms: When it began. A client's `cas` and a replay may request more of its actions later.
         text: What it does, such as "add a server", or "" if its actions describe it well enough.
         is_click: Whether it came from the lab's controls.
+        number: Orders the gestures of all runs by when they were made, whatever their `at_ms`.
     """
 
     at_ms: float
     text: str = ""
     is_click: bool = False
+    number: int = field(default_factory=lambda: next(_gesture_numbers))
 
 
 class _SliderMove(NamedTuple):

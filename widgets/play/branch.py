@@ -29,8 +29,9 @@ from widgets.text.commands import action_text, actions_text, done_text
 
 
 class GestureActions(Struct, frozen=True):
-    """The positions of one gesture's actions in `requested_actions`, and what they do."""
+    """A gesture, the positions of its actions in `requested_actions`, and what they do."""
 
+    gesture: Gesture
     positions: frozenset[int]
     text: str
 
@@ -46,7 +47,7 @@ class Branch:
         title: The branch's name until its first action.
         inherited: How many actions the run already had when the branch began.
         seed: None for a run in real time.
-        is_undo: Whether Undo created it.
+        is_undo: Whether Undo created it, and `parent` has what was taken back.
         recipe: The name of the recipe that it began with, or "".
     """
 
@@ -126,6 +127,11 @@ class Branch:
         return None
 
     @property
+    def is_only_undo(self) -> bool:
+        """Whether Undo created it and nothing has happened since, so its parent has all of it."""
+        return self.is_undo and not self.has_own_actions and self.adapter.end_ms == self.at_ms
+
+    @property
     def name(self) -> str:
         """The name in the lab. A fork is named after its first action: "S3 crashed at 275 ms"."""
         position = self._first_own_position() if self.parent and not self._is_named else None
@@ -148,12 +154,21 @@ class Branch:
                 return self.gesture_at(position)
         return None
 
-    def gesture_at(self, position: int) -> GestureActions:
-        """The gesture that `requested_actions[position]` belongs to."""
+    def has_gesture(self, gesture: Gesture) -> bool:
+        """Whether the gesture was made in this run or inherited, even if it was undone."""
+        self._index_gestures()
+        return gesture in self._gesture_positions
+
+    def _index_gestures(self) -> None:
         requests = self.adapter.requested_actions
         for index in range(self._indexed_count, len(requests)):
             self._gesture_positions.setdefault(requests[index].gesture, []).append(index)
             self._indexed_count = index + 1
+
+    def gesture_at(self, position: int) -> GestureActions:
+        """The gesture that `requested_actions[position]` belongs to."""
+        self._index_gestures()
+        requests = self.adapter.requested_actions
         gesture = requests[position].gesture
         positions = self._gesture_positions[gesture]
         actions = [requests[index].action for index in positions if not requests[index].is_void]
@@ -161,7 +176,7 @@ class Branch:
         # Dragging a slider changes one setting many times, and only the last value is of interest.
         is_slider = len(settings) == 1 and None not in settings
         text = action_text(actions[-1]) if is_slider else gesture.text or actions_text(actions)
-        return GestureActions(frozenset(positions), text)
+        return GestureActions(gesture, frozenset(positions), text)
 
     @property
     def info(self) -> BranchInfo:
@@ -183,7 +198,10 @@ class Branch:
     @property
     def ancestry(self) -> "tuple[Branch, ...]":
         """The branch, its parent, and so on up to the root."""
-        return (self, *self.parent.ancestry) if self.parent else (self,)
+        branches = [self]
+        while parent := branches[-1].parent:
+            branches.append(parent)
+        return tuple(branches)
 
 
 class Divergence:

@@ -160,7 +160,7 @@ class Undo(Struct, frozen=True, tag=True):
 
 
 class DeleteRun(Struct, frozen=True, tag=True):
-    """Remove the run with this number, and its forks."""
+    """Remove the run with this number. Its forks stay."""
 
     run: int
 

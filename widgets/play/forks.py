@@ -122,18 +122,35 @@ class ForkBuilder:
         )
 
 
-def undo_text(moment: RunMoment) -> str:
+def _moment_to_undo(moments: tuple[RunMoment, ...]) -> RunMoment:
+    """The moment of the selected run, or of the compared one if the last click was in that run."""
+    selected = moments[0]
+    compared = moments[-1]
+    if compared is selected or compared.branch.cluster is None:
+        return selected
+    right = compared.branch.latest_gesture(compared.at_ms)
+    if right is None or not right.gesture.is_click or selected.branch.has_gesture(right.gesture):
+        return selected
+    left = selected.branch.latest_gesture(selected.at_ms)
+    return selected if left and left.gesture.number > right.gesture.number else compared
+
+
+def undo_text(moments: tuple[RunMoment, ...]) -> str:
     """What `undo_fork` would take back, or ""."""
+    moment = _moment_to_undo(moments)
     is_live = moment.branch.seed is None
     gesture = None if is_live else moment.branch.latest_gesture(moment.at_ms)
-    return gesture.text if gesture else ""
+    if gesture is None:
+        return ""
+    return gesture.text if moment is moments[0] else f"{gesture.text}, in the right-hand run"
 
 
-def undo_fork(moment: RunMoment) -> ForkBuilder:
-    """Begin a fork that leaves out the latest gesture up to this moment.
+def undo_fork(moments: tuple[RunMoment, ...]) -> ForkBuilder:
+    """Begin a fork that leaves out the latest gesture of the runs shown, up to the moment shown.
 
     The fork starts just before that gesture. Raises ControlError if there is none.
     """
+    moment = _moment_to_undo(moments)
     if moment.branch.run.scenario.live:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
     gesture = moment.branch.latest_gesture(moment.at_ms)
@@ -171,10 +188,10 @@ class Forks:
         self._pending_before_fork = pending
         self.pending = None
 
-    def begin_undo(self, moment: RunMoment) -> None:
+    def begin_undo(self, moments: tuple[RunMoment, ...]) -> None:
         """Begin the fork that takes back the latest gesture. Raises ControlError."""
         self.require_none()
-        self.builder = undo_fork(moment)
+        self.builder = undo_fork(moments)
         self._pending_before_fork = self.pending
         self.pending = None
 

@@ -172,6 +172,11 @@ class Player:
         return self._state is PlayState.PLAYING
 
     @property
+    def is_paused(self) -> bool:
+        """Whether time stands still, and will do so even if a browser shows the run."""
+        return self._state is PlayState.PAUSED
+
+    @property
     def is_telling_story(self) -> bool:
         """Whether playing only leads to the story's next step."""
         story = self.story
@@ -378,20 +383,20 @@ class Player:
         Raises ControlError.
         """
         with self._lock:
-            self._forks.begin_undo(self.playhead.moments[0])
+            self._forks.begin_undo(self.playhead.moments)
 
     def undo_now(self) -> None:
         """Take back the latest action up to the moment shown, and return when that is done."""
         with self._lock:
             self._forks.require_none()
-            builder = undo_fork(self.playhead.moments[0])
+            builder = undo_fork(self.playhead.moments)
         builder.complete()
         with self._lock:
             self._add_fork(builder)
         self._pacer.wake()
 
     def delete_run(self, number: int) -> None:
-        """Remove a run and its forks from the lab. Raises ConfigError and ControlError."""
+        """Remove a run from the lab, but not its forks. Raises ConfigError and ControlError."""
         with self._lock:
             self._forks.require_none()
             self.playhead.delete(number)
@@ -622,7 +627,7 @@ class Player:
             self.notice = new_violation
 
     def _add_fork(self, builder: ForkBuilder) -> None:
-        """Select a complete fork, and take its pending action. The caller holds the lock."""
+        """Show a complete fork, and take its pending action. The caller holds the lock."""
         branch = self.playhead.add_fork(builder)
         # The fork of an Undo may have replaced its origin.
         self._forks.forget_deleted(self.playhead.branches)
@@ -702,7 +707,7 @@ class Player:
             confirmation=self.confirmation,
             memory_warning=self._memory_warning,
             fork_prompt=self.fork_prompt,
-            undo_text=undo_text(moments[0]),
+            undo_text=undo_text(moments),
             story=self._introduction.story if self._introduction else self.story,
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,

@@ -16,10 +16,8 @@ A click may not switch runs during a cell (running_cell.py). So a method that sw
 """
 
 from _thread import RLock
-from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from itertools import pairwise
 from typing import TYPE_CHECKING, cast
 
 from raftcore import Cluster
@@ -59,9 +57,6 @@ CATCH_UP_MS = 200.0
 
 NOTABLE_WITHIN_MS = 1_000.0
 """How long `next_notable` runs a cluster while it waits for a notable event, in simulated time."""
-
-MAX_LEFT_BY_UNDO = 3
-"""The maximum number of runs to keep that one Undo created and a later Undo abandoned."""
 
 END_OF_RECORDING = "the recording ends here; only a fork of a simulated run continues"
 CLOCK_IS_OWNED = "your code is running the cluster; to step, wait for it or interrupt the kernel"
@@ -350,7 +345,7 @@ class Playhead:
     def add_fork(self, fork: ForkBuilder) -> Branch:
         """Select a complete fork, and compare it with its parent.
 
-        The fork of an Undo is shown alone. Raises ControlError.
+        The fork of an Undo takes its origin's place on the screen instead. Raises ControlError.
         """
         with self.lock:
             if fork.origin not in self.branches:
@@ -375,11 +370,10 @@ class Playhead:
     def _add_undone(self, fork: ForkBuilder, undone: GestureActions) -> Branch:
         """Add the fork made by Undo.
 
-        If its origin was made by Undo too, and nothing was done in it, the fork replaces it.
+        In a series of Undos, only the run before the first one is kept, since it has all the rest.
         """
         origin = fork.origin
-        is_replaced = origin.parent is not None and origin.is_undo and not origin.has_own_actions
-        parent = origin.parent if is_replaced and origin.parent else origin
+        parent = origin.parent if origin.is_only_undo else origin
         title = f"without: {undone.text}"
         branch = Branch(
             self._next_number,
@@ -392,28 +386,29 @@ class Playhead:
         branch.is_undo = True
         branch.inherit(origin)
         _inherit_owner(branch, origin)
-        self._control(branch)
-        self.is_comparing = False
-        self.go_to(fork.at_ms)
-        if is_replaced and not any(other_branch.parent is origin for other_branch in self.branches):
+        if self.is_comparing and origin is self.compared.branch:
+            self._replace_compared(branch)
+        else:
+            self._control(branch)
+            self.go_to(fork.at_ms)
+        if origin.is_only_undo and not self._forks_of(origin):
             self.delete(origin.number)
-        self._remove_left_by_undo(branch)
         return branch
 
-    def _remove_left_by_undo(self, selected: Branch) -> None:
-        """Remove the oldest runs in a series of Undos, except those that have another fork."""
-        fork_counts = Counter(branch.parent for branch in self.branches)
-        # The ancestry is newest first, so the first MAX_LEFT_BY_UNDO pairs are the ones to keep.
-        undo_chain = [
-            (fork, origin)
-            for fork, origin in pairwise(selected.ancestry)
-            if fork.is_undo and origin.is_undo and fork_counts[origin] == 1
-        ]
-        for fork, origin in reversed(undo_chain[MAX_LEFT_BY_UNDO:]):
-            fork.parent = origin.parent
-            fork.at_ms = min(fork.at_ms, origin.at_ms)
-            self._divergence = None
-            self.delete(origin.number)
+    def _replace_compared(self, branch: Branch) -> None:
+        """Show this new branch as the compared run. A user's cluster on the old one follows."""
+        owner = branch.owner
+        if isinstance(owner, Cluster) and is_same_run(owner, self.compared.branch.run):
+            assert branch.cluster is not None
+            # The lock keeps a cell from writing between the check and the switch.
+            with simulation_of(owner).lock:
+                require_no_cell_since_click()
+                switch_run(owner, branch.cluster)
+        self._add_if_new(branch)
+        self.compared.branch = branch
+
+    def _forks_of(self, branch: Branch) -> list[Branch]:
+        return [fork for fork in self.branches if fork.parent is branch]
 
     def add_recipe(self, cluster: Cluster, name: str) -> None:
         """Select this new run, shown alone.
@@ -433,12 +428,11 @@ class Playhead:
             self._control(branch)
             self.is_comparing = False
             self.go_to_end()
-            is_forked = any(other_branch.parent is previous for other_branch in self.branches)
-            if previous.recipe and not previous.has_own_actions and not is_forked:
+            if previous.recipe and not previous.has_own_actions and not self._forks_of(previous):
                 self.delete(previous.number)
 
     def delete(self, number: object) -> None:
-        """Remove the run with this number and its forks.
+        """Remove the run with this number. Its forks become forks of its parent.
 
         Raises ConfigError, and ControlError for the first run.
         """
@@ -447,24 +441,24 @@ class Playhead:
             if branch is self.branches[0]:
                 raise ControlError(f"{branch.name} can't be deleted: this lab was opened with it")
             at_ms = self.shown_ms
-            if branch in self.main.branch.ancestry:
+            if branch is self.main.branch:
                 self._control(branch.parent or self.branches[0])
                 if branch.recipe:
                     self.go_to_end()
                 else:
                     self.go_to(at_ms)
-            self.branches = [
-                other_branch
-                for other_branch in self.branches
-                if branch not in other_branch.ancestry
-            ]
+            for fork in self._forks_of(branch):
+                fork.parent = branch.parent
+                fork.at_ms = min(fork.at_ms, branch.at_ms)
+                fork.is_undo = False
+            self.branches = [other for other in self.branches if other is not branch]
+            self._divergence = None
             if (
                 self.compared.branch not in self.branches
                 or self.compared.branch is self.main.branch
             ):
                 self.compared.branch = self.main.branch
                 self.is_comparing = False
-                self._divergence = None
 
     def select(self, number: object) -> None:
         """Select the run with this number, and compare it with the one selected before.

@@ -232,7 +232,7 @@ def test_undo_from_the_browser_continues_the_run_without_the_action(cluster: Clu
         assert not player.playhead.is_comparing
 
 
-def test_a_deleted_run_leaves_with_its_forks(cluster: Cluster):
+def test_a_deleted_run_leaves_without_its_forks(cluster: Cluster):
     with Lab(cluster, playing=False) as lab:
         head = lab._player.playhead
         for at_ms in (1_500, 1_200):
@@ -241,17 +241,17 @@ def test_a_deleted_run_leaves_with_its_forks(cluster: Cluster):
         assert [branch.number for branch in head.branches] == [1, 2, 3]
         handle_command(lab._player, {"type": "DeleteRun", "run": 2})
         assert ([branch.number for branch in head.branches], lab.run, head.is_comparing) == (
-            [1],
+            [1, 3],
             cluster,
             False,
         )
         head.go_to(1_200)
         forked(head)
-        assert [branch.number for branch in head.branches] == [1, 4]
+        assert [branch.number for branch in head.branches] == [1, 3, 4]
         handle_command(lab._player, {"type": "DeleteRun", "run": 1})
         assert lab.notice == Mentions("run 1 … can't be deleted")
         handle_command(lab._player, {"type": "DeleteRun", "run": 9})
-        assert "choose from 1, 4" in lab.notice
+        assert "choose from 1, 3, 4" in lab.notice
 
 
 @pytest.mark.parametrize("is_undone", [False, True])

@@ -5,6 +5,7 @@ including the original one. The selected run is shown on the left, and the compa
 right.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator
 from typing import cast
 
@@ -46,17 +47,21 @@ class ForkTree(View):
             "now_ms": frame.view.at_ms,
             "selected": lab.selected_run,
             "compared_run": lab.compared_run,
-            "branches": [branch_state(branch) for branch in tree_order(lab.branches, None)],
+            "branches": [branch_state(branch) for branch in tree_order(lab.branches)],
             "first_difference": difference,
         }
 
 
-def tree_order(branches: tuple[BranchInfo, ...], parent: int | None) -> Iterator[BranchInfo]:
-    """Each run, followed by its forks."""
-    for branch in branches:
-        if branch.parent == parent:
-            yield branch
-            yield from tree_order(branches, branch.number)
+def tree_order(branches: tuple[BranchInfo, ...]) -> Iterator[BranchInfo]:
+    """Each run, followed by its forks. Each Undo adds a level, so this does not recurse."""
+    forks: defaultdict[int | None, list[BranchInfo]] = defaultdict(list)
+    for branch in reversed(branches):
+        forks[branch.parent].append(branch)
+    stack = forks[None]
+    while stack:
+        branch = stack.pop()
+        yield branch
+        stack.extend(forks[branch.number])
 
 
 def branch_state(branch: BranchInfo) -> BranchState:

@@ -1,7 +1,7 @@
 // The button in the top right corner of each of the lab's four views. It only records the user's
 // choice on the grid element, and layout.css applies it, so the sizes from splitters.js are kept.
 
-import { button, icon, keepPlainKeys, setAttributes } from "./nodes.js";
+import { button, icon, ignoreRepeats, keepPlainKeys, setAttributes } from "./nodes.js";
 import { ENLARGE } from "./texts.js";
 
 /** The row and the column of each view in the grid. */
@@ -25,6 +25,7 @@ function makeButton(root, grid, name) {
     event.preventDefault();
     root.focus({ preventScroll: true });
   });
+  ignoreRepeats(node);
   keepPlainKeys(node);
   draw();
   return node;

@@ -246,3 +246,20 @@ export function keepPlainKeys(node) {
     if (!runsCell && !isForPage) event.stopPropagation();
   });
 }
+
+/**
+ * Makes a double click or a held Enter act once, except on a control with `data-repeats`, such as a
+ * step button. The second click may land on another control, which was below a menu or has moved up
+ * in a list. The browser counts it as the second all the same.
+ * @param {HTMLElement} node
+ */
+export function ignoreRepeats(node) {
+  const ignoreRepeat = (/** @type {any} */ event) => {
+    const isRepeat =
+      event.type === "click" ? event.detail > 1 : event.repeat && event.key === "Enter";
+    if (!isRepeat || event.target.closest("[data-repeats]")) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  };
+  for (const type of ["click", "keydown"]) node.addEventListener(type, ignoreRepeat, true);
+}

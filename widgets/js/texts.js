@@ -15,6 +15,8 @@ export const ENLARGE = {
 };
 
 export const LAB = {
+  paneClosed: "You have closed the lab's pane. Its run is kept.",
+  reopenPane: "Open the lab again",
   waitingForCell: "Your click is waiting for the running cell. Let the cell end, or interrupt it.",
   kernelStopped: "The kernel stopped. Run the cell again for a new lab.",
   kernelSilent:

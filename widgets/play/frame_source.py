@@ -45,7 +45,7 @@ class FrameObserver:
 
     @property
     def shows_play_button(self) -> bool:
-        """Whether a browser shows it now, and the user can continue a paused run there."""
+        """Whether a browser has it, and the user can continue a paused run there."""
         return False
 
     def show(self, frame: Frame) -> None:

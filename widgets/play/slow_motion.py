@@ -5,7 +5,8 @@ applies to all of the user's threads. A call still owns the clock and takes ever
 (raftcore/cluster/pace.py). The player hands it the slices that it would otherwise run itself.
 
 A call waits only while somebody can watch it and continue it, and until its cell is interrupted.
-Otherwise it runs at full speed.
+Otherwise it runs at full speed. A docked lab counts even while its pane is closed or has made room
+for another notebook's, since one click brings it back (js/one_pane.js).
 """
 
 import sys
@@ -35,7 +36,7 @@ MAX_OPENING_S = 10.0
 """How long a browser may take to show a new lab."""
 
 MAX_HIDDEN_S = 2.0
-"""How long a lab may be gone from the screen, as it is while its pane is being moved."""
+"""How long a lab may be gone from the screen, as it is while its output is drawn again."""
 
 MAX_BLOCKED_S = 10.0
 """How long a callback may keep the kernel from reading clicks."""
@@ -62,6 +63,9 @@ class Playback(Protocol):
 
     @property
     def playing(self) -> bool: ...
+
+    @property
+    def is_paused(self) -> bool: ...
 
     @property
     def is_telling_story(self) -> bool: ...
@@ -202,12 +206,12 @@ class SlowMotion:
             return CodeSpeed.NO_CLICKS
         if self._player.is_telling_story or not (is_shown or is_expected):
             return CodeSpeed.UNWATCHED
-        is_playing = self._player.playing
-        if is_playing and state.full_speed_cell in (running_cell(), BETWEEN_CELLS):
+        wants_full_speed = state.full_speed_cell in (running_cell(), BETWEEN_CELLS)
+        if wants_full_speed and not self._player.is_paused:
             return CodeSpeed.FULL
         if playhead.shows_past:
             return CodeSpeed.PAST
-        return CodeSpeed.SLOW if is_playing else CodeSpeed.PAUSED
+        return CodeSpeed.SLOW if self._player.playing else CodeSpeed.PAUSED
 
     @property
     def is_calling(self) -> bool:

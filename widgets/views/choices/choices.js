@@ -12,7 +12,7 @@ class Choices {
     this.send = send;
     this.back = button(
       "",
-      { onclick: () => send({ type: "StepBack" }) },
+      { "data-repeats": true, onclick: () => send({ type: "StepBack" }) },
       icon("back"),
       "Take back",
     );

@@ -69,6 +69,7 @@ function startNarration(root, send) {
       {
         class: "rl-plain",
         "data-do": `narration-${name}`,
+        "data-repeats": true,
         "aria-label": label,
         onclick: () => send({ type }),
       },

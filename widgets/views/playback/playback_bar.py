@@ -177,7 +177,7 @@ class PlaybackBar(View, PlayerTraits):
 
     @property
     def shows_play_button(self) -> bool:
-        """Whether a browser shows this bar now."""
+        """Whether a browser shows this bar now, or has it in a pane that can come back."""
         return bool(self._showing_pages)
 
     def _on_message(self, widget: object, content: object, buffers: object) -> None:

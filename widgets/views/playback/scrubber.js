@@ -58,12 +58,14 @@ export class Scrubber {
     const noTabStop = { tabindex: "-1" }; // The slider has keys for zooming.
     const zoomOut = button("−", {
       "data-do": "scrubber-out",
+      "data-repeats": true,
       ...noTabStop,
       ...SCRUBBER.zoomOut,
       onclick: () => this.zoom(ZOOM_STEP),
     });
     const zoomIn = button("+", {
       "data-do": "scrubber-in",
+      "data-repeats": true,
       ...noTabStop,
       ...SCRUBBER.zoomIn,
       onclick: () => this.zoom(1 / ZOOM_STEP),

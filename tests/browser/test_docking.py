@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib.metadata import version
 
-import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from browser.jupyter_server import WINDOW, Jupyter
@@ -20,6 +19,7 @@ from browser.notebook_page import (
     run_cell,
     write_notebook,
 )
+from browser.pane_page import CURRENT_IS_CONNECTED, OPEN, TAB, assert_halves
 from widgets.jupyter.dock_output import REPLACED_TEXT
 
 SIDECAR = "@jupyter-widgets/jupyterlab-sidecar"
@@ -30,13 +30,6 @@ DOCKED = (
     "cluster = Cluster(size=5, seed=7)\n"
     "lab = Lab(cluster).dock()"
 )
-TAB = ".lm-TabBar-tab:has-text('Raft lab')"
-OPEN = "async (path) => void (await jupyterapp.commands.execute('docmanager:open', { path }))"
-CURRENT_IS_CONNECTED = """(path) => {
-    if (jupyterapp.shell.currentWidget?.context?.path !== path) return false;
-    const kernel = jupyterapp.shell.currentWidget.sessionContext?.session?.kernel;
-    return kernel?.connectionStatus === "connected" && kernel.status === "idle";
-}"""
 
 
 def test_a_docked_lab_is_seen_beside_the_cells_that_act_on_it(notebook: Page):
@@ -98,24 +91,6 @@ def test_the_pane_names_its_part_and_a_replaced_lab_says_how_to_get_it_back(note
     expect(notebook.locator(TAB)).to_contain_text("1. Votes", timeout=LIMIT_MS)
     expect(second.get_by_text(REPLACED_TEXT)).to_be_visible(timeout=LIMIT_MS)
     expect(first.get_by_text(REPLACED_TEXT)).to_have_count(0)
-
-
-def assert_halves(page: Page, title: str, notebook: str) -> None:
-    """The only lab has the right half of the main area, and this notebook the left half."""
-    lab = page.get_by_role("tabpanel", name=title, exact=True)
-    lab.locator(".rl-ring").wait_for(timeout=LIMIT_MS)
-    expect(page.locator(TAB)).to_have_count(1, timeout=LIMIT_MS)
-    document = page.get_by_role("tabpanel", name=notebook, exact=True)
-
-    def are_halves() -> bool:
-        area = page.locator("#jp-main-dock-panel").bounding_box()
-        left = document.bounding_box()
-        right = lab.bounding_box()
-        assert area and left and right  # noqa: PT018
-        half = pytest.approx(area["width"] / 2, abs=15)
-        return left["width"] == half and right["width"] == half and left["x"] < right["x"]
-
-    wait_until(page, are_halves)
 
 
 def test_a_lab_gets_half_the_window_whichever_pane_was_clicked_last(

@@ -1,0 +1,176 @@
+"""No careless click or key loses work: saving, double clicks, and a pane that leaves the page."""
+
+from uuid import uuid4
+
+import pytest
+from playwright.sync_api import Browser, Locator, Page, expect
+
+from browser.jupyter_server import WINDOW, Jupyter
+from browser.lab_page import LIMIT_MS, button, opened, printed, server, wait_until
+from browser.notebook_page import (
+    NOTEBOOK,
+    SHARED,
+    open_notebook,
+    put,
+    run_cell,
+    write_notebook,
+)
+from browser.pane_page import CURRENT_IS_CONNECTED, OPEN, TAB, assert_halves
+from widgets.play.slow_motion import MAX_HIDDEN_S
+
+CLUSTER = """from raftcore import Cluster
+from widgets import Lab
+cluster = Cluster(size=5, seed=7)
+cluster.client().set("city", "Oslo")
+"""
+DOCKED = CLUSTER + "lab = Lab(cluster, playing=False).dock()"
+BELOW_CELL = CLUSTER + "lab = Lab(cluster, playing=False)\nlab"
+QUIZ = 'from widgets.course import predict\npredict("Who can win the election?")'
+CHALLENGE = 'from widgets.course import Challenge\nChallenge("Three split votes", seed=7).dock()'
+LOOP = """with lab.slow_motion():
+    cluster.client().set("town", "Bergen")
+"""
+EDIT = f"(text) => {NOTEBOOK}.content.model.setMetadata('edit', text)"
+FIELD = "[data-field=text]"
+
+
+def expect_saving(page: Page, jupyter: Jupyter, shortcut: str = "Control+s") -> None:
+    edit = uuid4().hex
+    page.evaluate(EDIT, edit)
+    page.keyboard.press(shortcut)
+    wait_until(page, lambda: edit in (jupyter.folder / SHARED).read_text(encoding="utf-8"))
+
+
+@pytest.mark.parametrize(
+    "cell", [DOCKED, BELOW_CELL, CHALLENGE], ids=["docked", "cell", "challenge"]
+)
+def test_ctrl_s_saves_wherever_the_focus_is_in_a_lab(
+    notebook: Page, jupyter: Jupyter, cell: str, subtests: pytest.Subtests
+):
+    opened(notebook, cell)
+    server(notebook, "S1").click()
+    expect_saving(notebook, jupyter)
+    expect_saving(notebook, jupyter, "Meta+s")
+    for selector in ("input", "[role=tab]", ".rl-enlarge", "[role=separator]"):
+        with subtests.test(selector):
+            notebook.locator(f".rl-lab {selector}:visible").last.focus()
+            expect_saving(notebook, jupyter)
+
+
+def test_ctrl_s_saves_after_a_click_in_a_quiz(notebook: Page, jupyter: Jupyter):
+    put(notebook, QUIZ)
+    notebook.locator(".rl-prediction button", has_text="S2").click(timeout=LIMIT_MS)
+    expect_saving(notebook, jupyter)
+
+
+def test_a_closed_pane_comes_back_with_its_run_and_its_tab_saves(notebook: Page, jupyter: Jupyter):
+    opened(notebook, DOCKED, "cluster.crash('S1')")
+    reopen_button = notebook.locator(".jp-CodeCell").first.get_by_text("Open the lab again")
+    for _ in range(2):
+        notebook.locator(f"{TAB} .lm-TabBar-tabCloseIcon").click()
+        expect(notebook.locator(".rl-lab")).to_have_count(0)
+        reopen_button.click(timeout=LIMIT_MS)
+        expect(reopen_button).to_have_count(0)
+        expect(notebook.locator("[data-server=S1][aria-label*=crashed]")).to_be_visible()
+
+    notebook.locator(TAB).click()
+    expect_saving(notebook, jupyter)
+    button(notebook, "play").click()
+    expect(button(notebook, "pause")).to_be_visible(timeout=LIMIT_MS)
+    assert printed(notebook, "lab.playing") == "True"
+
+
+def double_click(control: Locator) -> None:
+    """With a person's pause between the clicks, so the page may change before the second."""
+    control.click()
+    control.page.wait_for_timeout(150)
+    control.page.mouse.down(click_count=2)
+    control.page.mouse.up(click_count=2)
+
+
+def test_a_double_click_submits_once_and_two_clicks_twice(notebook: Page):
+    opened(notebook, DOCKED)
+    action_count = "len(cluster.scenario.actions)"
+    notebook.locator(FIELD).fill("APPEND word a")
+    button(notebook, "submit").dblclick()
+    assert printed(notebook, action_count) == "2"
+    button(notebook, "submit").click()
+    button(notebook, "submit").click()
+    assert printed(notebook, action_count) == "4"
+
+    notebook.locator(FIELD).focus()
+    for _ in range(3):
+        notebook.keyboard.down("Enter")
+    notebook.keyboard.up("Enter")
+    assert printed(notebook, action_count) == "5"
+
+    double_click(button(notebook, "undo"))
+    expect(notebook.locator(".rl-note")).to_contain_text("Taken back", timeout=LIMIT_MS)
+    assert printed(notebook, action_count) == "4"
+
+
+def test_a_double_click_forks_once_and_deletes_one_run(notebook: Page):
+    opened(notebook, DOCKED, "lab.shown_ms = 100")
+    notebook.locator(FIELD).fill("SET town Bergen")
+    button(notebook, "submit").click()
+    notebook.locator(".rl-lab").get_by_text("Fork and do it").dblclick(timeout=LIMIT_MS)
+    expect(button(notebook, "runs")).to_contain_text("2 runs", timeout=LIMIT_MS)
+    assert printed(notebook, "len(lab.runs)") == "2"
+
+    button(notebook, "undo").click()
+    expect(button(notebook, "runs")).to_contain_text("3 runs", timeout=LIMIT_MS)
+    button(notebook, "runs").click()
+    double_click(notebook.locator("[data-do=delete-run]:visible").first)
+    expect(button(notebook, "runs")).to_contain_text("2 runs", timeout=LIMIT_MS)
+    assert printed(notebook, "len(lab.runs)") == "2"
+
+
+def test_a_double_click_on_a_step_button_takes_two_steps(notebook: Page):
+    opened(notebook, DOCKED)
+    button(notebook, "back").click()
+    button(notebook, "back").click()
+    shown_ms = printed(notebook, "lab._player.playhead.shown_ms")
+    assert printed(notebook, "lab._player.playhead.go_to_end()") == "None"
+    button(notebook, "back").dblclick()
+    assert printed(notebook, "lab._player.playhead.shown_ms") == shown_ms
+
+
+def test_a_paused_loop_waits_while_its_pane_is_away(browser: Browser, jupyter: Jupyter):
+    def expect_waiting() -> None:
+        page.wait_for_timeout(3 * MAX_HIDDEN_S * 1_000)
+        assert prompt.text_content() == "[*]:"
+
+    write_notebook(jupyter.folder, "other.ipynb", DOCKED)
+    try:
+        with browser.new_context(base_url=jupyter.url, viewport=WINDOW) as context:
+            page = context.new_page()
+            open_notebook(page, write_notebook(jupyter.folder, "loop.ipynb", DOCKED, LOOP))
+            run_cell(page, "dock()")
+            assert_halves(page, "Raft lab: loop", "loop.ipynb")
+            run_cell(page, "slow_motion")
+            cell = page.locator(".jp-CodeCell", has_text="slow_motion")
+            expect(cell).to_contain_text("The lab is paused", timeout=LIMIT_MS)
+            prompt = cell.locator(".jp-InputPrompt")
+
+            page.evaluate(OPEN, "other.ipynb")
+            page.wait_for_function(CURRENT_IS_CONNECTED, arg="other.ipynb", timeout=LIMIT_MS)
+            page.keyboard.press("Control+Enter")
+            assert_halves(page, "Raft lab: other", "other.ipynb")
+            expect_waiting()
+
+            page.locator("#jp-main-dock-panel .lm-TabBar-tab", has_text="loop.ipynb").click()
+            assert_halves(page, "Raft lab: loop", "loop.ipynb")
+            page.locator(f"{TAB} .lm-TabBar-tabCloseIcon").click()
+            expect_waiting()
+
+            page.get_by_text("Open the lab again").click()
+            button(page, "play").click()
+            expect(prompt).to_have_text("[2]:", timeout=LIMIT_MS)
+
+            # A restart ends the run, so the notebook must stop offering it.
+            page.locator(f"{TAB} .lm-TabBar-tabCloseIcon").click()
+            expect(page.get_by_text("Its run is kept")).to_be_visible()
+            page.evaluate(f"{NOTEBOOK}.sessionContext.session.kernel.restart()")
+            expect(page.get_by_text("Its run is kept")).to_have_count(0, timeout=LIMIT_MS)
+    finally:
+        jupyter.end_kernels(but=SHARED)

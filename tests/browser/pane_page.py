@@ -1,5 +1,6 @@
 """The pane beside the notebook, and the other notebooks that take turns in it."""
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS, wait_until

@@ -78,6 +78,7 @@ def test_two_presses_split_five_servers_or_crash_one(phone: Page, gesture: str) 
     press("Partition", "Choose the sides", "S1", "S2", "S1", "Split")
     expect(across).to_have_count(1 * 4, timeout=LIMIT_MS)
 
-    press("Crash", "Crash the leader", "Crash", f"Restart {first}", "Submit", "Submit")
+    # Two taps on Submit in a row would be a double tap, which acts once.
+    press("Crash", "Crash the leader", "Submit", "Crash", f"Restart {first}", "Submit")
     expect(phone.locator(".rl-ring .clients .waiting")).to_have_count(2, timeout=LIMIT_MS)
     expect(server(phone, first)).to_have_accessible_name(re.compile("follower"))

@@ -76,6 +76,8 @@ class Branch:
         self._gesture_positions: dict[Gesture, list[int]] = {}
         """The positions of each gesture among the first `_indexed_count` requests."""
         self._indexed_count = 0
+        self._newest_positions: list[int | None] = [None]
+        """At index n, the position of the newest gesture among the first n requests."""
         self.is_undo = False
         self.recipe = ""
         self.checker = RunChecker(run)
@@ -144,15 +146,30 @@ class Branch:
         return self._title
 
     def latest_gesture(self, at_ms: float) -> GestureActions | None:
-        """The gesture that Undo would take back at this time, if any."""
+        """Of the gestures up to this time, the one that was made last, if any.
+
+        A click is newer than the rest of a loaded scenario, although that happens later.
+        """
         requests = self.adapter.requested_actions
         count = bisect_right(requests, at_ms, key=lambda request: request.requested_ms)
-        for position in reversed(range(count)):
+        position = self._newest_position(count)
+        while position is not None and requests[position].is_void:
+            # A scheduled action was refused after it had been indexed.
+            del self._newest_positions[position + 1 :]
+            position = self._newest_position(count)
+        return None if position is None else self.gesture_at(position)
+
+    def _newest_position(self, count: int) -> int | None:
+        requests = self.adapter.requested_actions
+        for position in range(len(self._newest_positions) - 1, count):
             request = requests[position]
+            newest = self._newest_positions[-1]
             begins_gesture = request.requested_ms == request.gesture.at_ms
-            if begins_gesture and not request.is_void:
-                return self.gesture_at(position)
-        return None
+            is_newer = newest is None or request.gesture.number >= requests[newest].gesture.number
+            if begins_gesture and is_newer and not request.is_void:
+                newest = position
+            self._newest_positions.append(newest)
+        return self._newest_positions[count]
 
     def has_gesture(self, gesture: Gesture) -> bool:
         """Whether the gesture was made in this run or inherited, even if it was undone."""

@@ -370,7 +370,7 @@ class Playhead:
     def _add_undone(self, fork: ForkBuilder, undone: GestureActions) -> Branch:
         """Add the fork made by Undo.
 
-        In a series of Undos, only the run before the first one is kept, since it has all the rest.
+        It replaces its origin if Undo made that too, and nothing has happened in it since.
         """
         origin = fork.origin
         parent = origin.parent if origin.is_only_undo else origin

@@ -1,5 +1,6 @@
 """No click loses work: a write leaves only a run that the user deletes or takes it back from."""
 
+import math
 from random import Random
 
 import pytest
@@ -7,8 +8,8 @@ from helpers.mentions import Mentions
 from helpers.seeds import seeds
 from helpers.waiting import wait_until
 
-from raftcore import Cluster
-from raftcore.vocabulary.actions import Submit
+from raftcore import Cluster, ControlError, Scenario
+from raftcore.actions import Crash
 from widgets import Lab
 from widgets.play.branch import Branch
 from widgets.play.frame import BranchInfo
@@ -61,31 +62,38 @@ def write(lab: Lab, key: str, *, compared: bool = False) -> None:
     assert key in keys_of(shown_runs(lab)[compared].cluster)
 
 
-def check_undo(lab: Lab, order: list[str]) -> set[str]:
-    """Click Undo, and return the key that it takes back. `order` has all keys, oldest first."""
-    click(lab, "GoToEnd")
-    keys_before = [keys_of(branch.cluster) for branch in shown_runs(lab)]
-    shown_ms = lab._player.playhead.shown_ms
-    left_requests = shown_runs(lab)[0].adapter.requested_actions
-    # A write that the left run once had is not a click in the right one.
-    left_keys = {
-        request.action.command.key for request in left_requests if type(request.action) is Submit
+def written_keys(branch: Branch, until_ms: float = math.inf) -> set[str]:
+    """The keys of a run's writes, including those that are still on their way."""
+    requests = branch.adapter.requested_actions
+    return {
+        request.action.command.key
+        for request in requests
+        if request.requested_ms <= until_ms and not request.is_void
     }
-    candidates = set(keys_before[0])
-    if len(keys_before) == 2:
-        right_actions = shown_runs(lab)[1].cluster.scenario.actions
-        shown_keys = {action.command.key for action in right_actions if action.at_ms <= shown_ms}
-        candidates |= shown_keys - left_keys
+
+
+def check_undo(lab: Lab, order: list[str]) -> None:
+    """Undo must take back the newest write on display. `order` has all keys, oldest first."""
+    click(lab, "GoToEnd")
+    runs = shown_runs(lab)
+    keys = [written_keys(branch) for branch in runs]
+    # A write that the left run has, or once had, is not a click in the right one.
+    left_keys = {request.action.command.key for request in runs[0].adapter.requested_actions}
+    right_keys = written_keys(runs[-1], lab._player.playhead.shown_ms) - left_keys
+    # Code wrote "city", and Undo takes back only clicks in the right run.
+    candidates = keys[0] | (right_keys - {"city"})
     click(lab, "Undo")
     if not candidates:
         assert lab.notice == Mentions("nothing has been done")
-        return set()
+        return
 
     last_key = max(candidates, key=order.index)
-    side = 0 if last_key in keys_before[0] else 1
-    keys_before[side].remove(last_key)
-    assert [keys_of(branch.cluster) for branch in shown_runs(lab)] == keys_before
-    return {last_key}
+    side = 0 if last_key in keys[0] else 1
+    new_runs = shown_runs(lab)
+    # The new run repeats the later writes once it gets there.
+    new_runs[side].cluster.run_to(runs[side].cluster.now_ms)
+    assert keys[side] - written_keys(new_runs[side]) == {last_key}
+    assert [new is not old for new, old in zip(new_runs, runs, strict=True)].count(True) == 1
 
 
 @pytest.mark.parametrize("seed", seeds(12, weekly=200))
@@ -151,6 +159,30 @@ def test_undo_takes_back_a_click_in_the_right_ring_and_leaves_the_left_run_alone
         assert right.cluster.servers["S1"].alive
         assert other.servers["S1"].alive
         assert cluster.trace is left_trace
+
+
+def test_undo_takes_back_a_click_before_the_later_actions_of_a_loaded_scenario():
+    plan = (Crash(100, "S1"), Crash(500, "S2"))
+    cluster = Cluster.from_scenario(Scenario(size=5, seed=1, actions=plan))
+    cluster.run_to(300)
+    with Lab(cluster, playing=False) as lab:
+        click(lab, "Crash", server="S3")
+        cluster.run_to(600)
+        click(lab, "Undo")
+        cluster.run_to(600)
+        assert cluster.scenario.actions == plan
+
+
+def test_undo_skips_a_scheduled_action_once_it_has_been_refused():
+    cluster = Cluster(size=3)
+    cluster.crash("S1")
+    cluster.act(Crash(200, "S1"))
+    with Lab(cluster, playing=False) as lab:
+        lab._player.flush()
+        with pytest.raises(ControlError):
+            cluster.run_to(300)
+        lab.undo()
+        assert cluster.servers["S1"].alive
 
 
 def test_many_undos_keep_every_run_with_a_write():

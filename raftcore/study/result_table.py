@@ -260,9 +260,7 @@ class ResultTable:
 def _sources_in(schema: pa.Schema) -> dict[str, str]:
     """The source hashes in a file's metadata; empty if it has none."""
     try:
-        return msgspec.json.decode(
-            (schema.metadata or {}).get(SOURCES, b"{}"), type=dict[str, str]
-        )
+        return msgspec.json.decode((schema.metadata or {}).get(SOURCES, b"{}"), type=dict[str, str])
     except ValueError:
         return {}
 

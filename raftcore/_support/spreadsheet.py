@@ -15,7 +15,7 @@ ENCODING = "utf-8-sig"
 """Includes the byte order mark that Excel needs to recognise UTF-8."""
 
 _NUMBER = r"[+-][0-9]+(?:\.[0-9]+)?(?:e[+-]?[0-9]+)?"
-_SIGN = r"[=+@＝＋＠－-]"
+_SIGN = r"[=+@\uff1d\uff0b\uff20\uff0d-]"
 _BLANK = r"(?![\t\r\n])[\s\x00-\x1f]"
 """A character that a spreadsheet may skip before a formula, and that is not a separator."""
 

@@ -19,7 +19,7 @@ from helpers.public_modules import PUBLIC
 
 import raftcore
 import widgets
-from raftcore import Cluster, ConfigError, RaftLabError, Scenario
+from raftcore import Cluster, Config, ConfigError, RaftLabError, Scenario
 from raftcore.actions import StartWorkload, Submit
 from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.nodes import Node, Program
@@ -106,8 +106,8 @@ def test_a_module_lists_its_public_names_and_its_classes_refuse_others(package: 
         dir(module)
     )
     for name, kind in inspect.getmembers(module, inspect.isclass):
-        # a node's attributes are the student's own
-        if kind.__dictoffset__ and not issubclass(kind, Exception | Enum | Node):
+        # A node's attributes are the student's own, and a Config refuses every assignment.
+        if kind.__dictoffset__ and not issubclass(kind, Exception | Enum | Node | Config):
             assert kind.__setattr__ is Cluster.__setattr__, f"{name} needs @public_class or slots"
 
 

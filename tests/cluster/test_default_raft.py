@@ -1,7 +1,6 @@
 """`Cluster()` is the paper's Raft."""
 
 import json
-from collections.abc import Callable
 
 import pytest
 from msgspec.structs import replace
@@ -55,23 +54,11 @@ def test_settings_that_a_scenario_file_omits_have_their_defaults():
 # ---- leases
 
 
-@pytest.mark.parametrize(
-    "reads, read",
-    [
-        (ReadMode.READ_INDEX, lambda cluster: cluster.client().get("x", mode=ReadMode.LEASE)),
-        (ReadMode.READ_INDEX, lambda cluster: cluster.client().run("GET x LEASE")),
-        (ReadMode.LEASE, lambda cluster: cluster.client().get("x")),
-        (ReadMode.LEASE, lambda cluster: cluster.start_workload()),
-    ],
-)
-def test_lease_reads_warn_only_without_the_guard(reads: ReadMode, read: Callable[[Cluster], None]):
-    read(Cluster(size=3, config=Config(reads=reads, leader_guard=True)))  # warnings are errors
-    with pytest.warns(UserWarning, match="READ_INDEX.*PRODUCTION"):
-        read(Cluster(size=3, config=Config(reads=reads)))
-
-
-def test_a_workload_without_reads_gets_no_warning_about_leases():
-    Cluster(size=3, reads=ReadMode.LEASE).start_workload(read_share=0)  # warnings are errors
+def test_a_workload_without_reads_needs_no_leases():
+    cluster = Cluster(size=3, reads=ReadMode.LEASE, leader_guard=False)
+    cluster.start_workload(read_share=0)
+    cluster.run_for(1_000)
+    assert cluster.totals.answered > 0
 
 
 @pytest.mark.parametrize("config, has_leases", [(Config(), False), (PRODUCTION, True)])

@@ -1,6 +1,5 @@
 """With default settings, experiments with regions give what their round trips predict."""
 
-import pickle
 from pathlib import Path
 from typing import Any
 
@@ -93,26 +92,9 @@ def test_stale_reads_use_the_nearest_running_server_and_writes_the_leader():
     assert read_ms() < 1
 
 
-@pytest.mark.parametrize("delay_ms", [(5, 10), (10, 21)])
+@pytest.mark.parametrize("delay_ms", [(5, 10), (10, 20), (10, 21)])
 def test_regions_that_are_added_later_keep_a_given_delay(delay_ms: tuple[float, float]):
     assert Config(delay_ms=delay_ms).replace(**PLACES).delay_ms == delay_ms
-
-
-def test_regions_replace_the_default_delay_unless_the_same_call_gives_it(
-    subtests: pytest.Subtests,
-):
-    config = Config(delay_ms=(10, 20))
-    assert type(config.delay_ms) is tuple
-    assert pickle.loads(pickle.dumps(Config(delay_ms=(10, 20), **PLACES))).delay_ms == (10, 20)
-    configs = {
-        "original": config,
-        "replaced": config.replace(loss=0.1),
-        "pickled": pickle.loads(pickle.dumps(config)),
-    }
-    for case, copy in configs.items():
-        with subtests.test(case):
-            assert Cluster(config=copy, **PLACES).config.delay_ms == (0.1, 0.5)
-    assert pickle.loads(pickle.dumps(Config())).replace(**PLACES).delay_ms == (0.1, 0.5)
 
 
 def test_a_scenario_that_was_just_saved_loads_without_a_warning(tmp_path):

@@ -221,6 +221,14 @@ def test_a_question_that_quotes_the_delay_refuses_regions():
         latency(led_by_s1())
 
 
+USUAL_TIMERS = {
+    "election_timeout_ms": (150, 300),
+    "client_retry_ms": 300,
+    "client_limit_ms": 10_000,
+    "session_timeout_ms": 60_000,
+}
+
+
 def advised_timers(text: str) -> dict[str, Any]:
     keywords = re.findall(r"(\w+_ms)=(\d+|\(.*?\))", text)
     return {name: literal_eval(value) for name, value in keywords}
@@ -229,7 +237,8 @@ def advised_timers(text: str) -> dict[str, Any]:
 @pytest.mark.parametrize("longest_ms", [600, 6_000])
 @pytest.mark.parametrize("seed", range(6))
 def test_the_advised_timers_keep_a_leader_and_survive_its_crash(seed: int, longest_ms: float):
-    config = (PRODUCTION if seed % 2 else Config()).replace(**random_places(seed, longest_ms))
+    places = random_places(seed, longest_ms)
+    config = (PRODUCTION if seed % 2 else Config()).replace(**places, **USUAL_TIMERS)
     with pytest.warns(UserWarning, match="timers") as caught:
         Cluster(config=config)
     assert [warning.filename for warning in caught] == [__file__]
@@ -245,14 +254,15 @@ def test_the_advised_timers_keep_a_leader_and_survive_its_crash(seed: int, longe
 
 
 def test_a_distant_client_needs_no_longer_election_timeout():
-    with pytest.warns(UserWarning, match="timers") as caught:
-        Cluster(regions={"us": ["S1", "S2"], "eu": ["C1"]}, round_trips_ms={("us", "eu"): 400})
-    assert advised_timers(str(caught[0].message)).keys() == {"client_retry_ms"}
+    config = Config(regions={"us": ["S1", "S2"], "eu": ["C1"]}, round_trips_ms={("us", "eu"): 400})
+    assert config.election_timeout_ms == Config().election_timeout_ms
+    assert config.client_retry_ms > 400
 
 
 def test_errors_explanations_and_the_lab_give_the_same_advice():
     with pytest.warns(UserWarning, match="election_timeout_ms") as caught:
-        cluster = Cluster(regions=REGIONS, round_trips_ms=dict.fromkeys(ROUND_TRIPS_MS, 900))
+        round_trips_ms = dict.fromkeys(ROUND_TRIPS_MS, 900)
+        cluster = Cluster(regions=REGIONS, round_trips_ms=round_trips_ms, **USUAL_TIMERS)
     advice = str(caught[0].message)
     with pytest.raises(ConditionNotReached, match=re.escape(advice)):
         cluster.run_until_elected(2_000)
@@ -267,4 +277,4 @@ def test_errors_explanations_and_the_lab_give_the_same_advice():
 
 def test_a_trial_warns_of_short_timers():
     with pytest.warns(UserWarning, match="election_timeout_ms"):
-        under_load(seed=1, size=3, run_ms=10, **PLACES)
+        under_load(seed=1, size=3, run_ms=10, **PLACES, **USUAL_TIMERS)

@@ -38,10 +38,9 @@ def test_a_stored_string_that_looks_like_a_float_stays_a_string(text: str):
     "result",
     [Cluster(size=1).step, {}.keys, lambda: 0, partial(int), (_ for _ in ""), map(int, "")],
 )
-def test_run_until_warns_of_a_result_that_is_always_true(result: object):
-    with pytest.warns(UserWarning, match="always") as caught:
+def test_run_until_refuses_a_result_that_is_always_true(result: object):
+    with pytest.raises(ConfigError, match="always"):
         Cluster(size=1).run_until(lambda: result)
-    assert [warning.filename for warning in caught] == [__file__]
 
 
 @pytest.mark.parametrize("number", [3.0, np.float64(3), np.float32(3)])

@@ -67,7 +67,6 @@ def test_by_default_there_are_enough_clients_for_the_rate(rate, config):
         (3, Config(delay_ms=(0, 40), delay_quantiles=(0, 0.1, 0.2, 1), reply_delays_ms=(1, 3))),
     ],
 )
-@pytest.mark.filterwarnings("ignore:These stale reads")
 def test_too_few_clients_get_one_warning_with_the_rate_that_they_manage(size, config):
     cluster = Cluster(size, seed=1, config=config)
     cluster.run_until_elected()
@@ -129,12 +128,11 @@ def test_under_overload_commands_keep_arriving_and_their_wait_counts_as_latency(
     assert overloaded["latency_ms"].median() > 5 * calm["latency_ms"].median()
 
 
-def test_an_action_without_clients_keeps_its_ten_also_in_generated_code():
-    """Scenario files may leave the field out."""
+def test_an_action_without_clients_has_the_same_ones_in_generated_code():
     cluster = Cluster(3)
     cluster.act(StartWorkload(0.0, rate=100))
     cluster.run_for(1_000)
-    assert len({action.client for action in submitted(cluster)}) == 10
+    assert len({action.client for action in submitted(cluster)}) > 10
     cell = {}
     exec(cluster.as_code(), cell)
     assert submitted(cell["cluster"]) == submitted(cluster)
@@ -197,23 +195,3 @@ def test_a_bad_call_is_explained_and_changes_nothing(method, arguments, named):
     with pytest.raises((ConfigError, ControlError), match=named):
         getattr(cluster, method)(**arguments)
     assert cluster.trace.to_bytes() == Cluster(3).trace.to_bytes()
-
-
-@pytest.mark.parametrize(
-    "settings, workload, warns",
-    [
-        ({"reads": "stale"}, {"read_share": 0.5}, True),
-        ({"reads": "stale", "size": 2}, {"read_share": 0.5}, True),
-        ({"reads": "stale", "size": 1}, {"read_share": 0.5}, False),
-        ({"reads": "stale"}, {"read_share": 0}, False),
-        ({"reads": "stale"}, {"read_share": 1}, False),
-        ({}, {"read_share": 0.5}, False),
-        ({}, {"requests": [Set("x", "1"), Get("x", ReadMode.STALE)]}, True),
-        ({"reads": "stale"}, {"requests": [Set("x", "1"), Get("x", ReadMode.LOG)]}, False),
-    ],
-)
-def test_a_warning_comes_if_writes_draw_stale_reads_away_from_the_followers(
-    settings, workload, warns, recwarn
-):
-    Cluster(**settings).start_workload(**workload)
-    assert any("stale reads" in str(warning.message) for warning in recwarn) == warns

@@ -160,7 +160,7 @@ def test_a_restarted_follower_learns_the_commit_index_from_the_message_that_it_a
             if sent.source == "S5" and isinstance(sent.message, AppendEntriesReply)
         ]
 
-    cluster.run_until(replies)
+    cluster.run_until(lambda: len(replies()) > 0)
     assert (replies(), cluster.servers["S5"].commit_index) == ([False], 0)
     cluster.run_until(lambda: any(replies()))
     assert cluster.servers["S5"].commit_index == 5

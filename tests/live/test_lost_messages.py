@@ -84,7 +84,7 @@ def test_what_arrived_is_delivered_and_everything_else_is_dropped(seed: int, tmp
             receiver.append(delivered(arrival_ms, number, source))
         elif arrival_ms > reconnection_ms:
             receiver.append(delivered(max(arrival_ms, resume_ms + 1), number, source))
-    write(tmp_path, sender=sender, S2=receiver)
+    write(tmp_path, **{"S1" if source == "S1" else "clients": sender}, S2=receiver)
 
     merger = TraceMerger(tmp_path)
     step_ms = random.choice([500, 15_000])

@@ -3,13 +3,14 @@
 Calls are written as text, since the text names the fact in the record. A line's number is its seed.
 """
 
+from contextlib import nullcontext, suppress
 from functools import cache
 from typing import Any
 
 import raftcore
 from promise import application
 from promise.facts import Facts, lines, run_summary
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Scenario, actions
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, RuleError, Scenario, actions
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.public import public_members
 
@@ -119,7 +120,7 @@ def busy_cluster(seed: int, config: Config) -> Cluster:
         3, seed, config, commands=application.COMMANDS, invariants=[application.is_small]
     )
     cluster.run_until_elected()
-    cluster.start_workload(clients=2, read_share=0.2)
+    cluster.start_workload(clients=2, read_share=0.2, shares_keys=True)
     cluster.run_for(200)
     return cluster
 
@@ -129,7 +130,9 @@ def play(cluster: Cluster, calls: str) -> None:
     names = {name: getattr(cluster, name) for name in public_members(cluster) if name in calls}
     one, other, *_ = (server for server in cluster.server_ids if server != cluster.leader)
     names |= {"one": one, "other": other, "message": cluster.trace[-1].id}
-    exec(calls, common_names() | names)
+    # The program `doubter` fails on purpose, which `run_until_finished` reports.
+    with suppress(RuleError) if "doubter" in calls else nullcontext():
+        exec(calls, common_names() | names)
     cluster.run_for(400)
 
 

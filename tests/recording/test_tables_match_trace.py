@@ -367,7 +367,6 @@ def test_operations_equal_the_client_events(seed: int) -> None:
 
 @pytest.mark.parametrize("sessions", [True, False])
 @pytest.mark.parametrize("mode", ReadMode)
-@pytest.mark.filterwarnings("ignore:These stale reads")
 def test_operations_agree_with_the_log_and_the_messages(mode: ReadMode, sessions: bool) -> None:
     config = Config(
         reads=mode,

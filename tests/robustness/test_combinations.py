@@ -23,8 +23,6 @@ from widgets.views.narration.sentences import narrate
 pytestmark = [
     pytest.mark.filterwarnings("ignore:Some timers are too short"),
     pytest.mark.filterwarnings("ignore:clients=2 is too few"),
-    pytest.mark.filterwarnings("ignore:These stale reads"),
-    pytest.mark.filterwarnings("ignore:lease reads work like"),
 ]
 
 MAX_MIXES = 60

@@ -29,7 +29,6 @@ def with_a_crash(seed: int, **options: object) -> Cluster:
     return run
 
 
-@pytest.mark.filterwarnings("ignore:These stale reads")
 def test_measures_of_a_run_in_which_the_leader_crashed():
     run = with_a_crash(1, read_share=0.5, reads=ReadMode.STALE)
     start, crash = run.recording.outages.itertuples()

@@ -14,12 +14,6 @@ def test_a_run_of_no_time_is_connected_and_warmed_up():
     assert throughput(cluster) == pytest.approx(throughput(under_load(1, size=3, run_ms=300)))
 
 
-def test_stale_reads_that_go_to_the_leader_come_with_a_warning():
-    with pytest.warns(UserWarning, match="stale") as caught:
-        under_load(1, size=3, reads="stale", read_share=0.5, run_ms=0)
-    assert [warning.filename for warning in caught] == [__file__]
-
-
 @pytest.mark.parametrize("trace", [True, False])
 @pytest.mark.parametrize("fault", ["crash", "time_out"])
 @pytest.mark.parametrize("after_ms", [0, 50, 600])

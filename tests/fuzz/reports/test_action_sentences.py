@@ -51,7 +51,7 @@ FACTS: list[tuple[act.Action, str]] = [
     (act.HoldMessage(0, 1), "held"),
     (act.ReleaseMessage(0, 1), "released"),
     (act.DelayMessage(0, 1, 40), "delayed .*40 ms"),
-    (act.StartWorkload(0), "10 clients .*20 a second"),
+    (act.StartWorkload(0, 10), "10 clients .*20 a second"),
     (act.StartWorkload(0, 3, programs=("buy", "sell")), "C101 and C103 .*buy.*C102 .*sell"),
     (act.StopWorkload(0), "stops"),
     (act.StartNemesis(0), "2,000 ms.*crash"),

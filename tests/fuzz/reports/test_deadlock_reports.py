@@ -114,7 +114,8 @@ def test_a_counterexample_names_exactly_the_changed_settings(seed: int | None) -
     text = str(Counterexample(0, scenario, violation, 0, Rulebook()))
     assert f"{scenario.size} server" in text
     assert all(log in text for log in scenario.logs.values())
-    for name, default in asdict(Config()).items():
+    has_leases = scenario.config.reads == "lease"
+    for name, default in (asdict(Config()) | {"leader_guard": has_leases}).items():
         assert (f" {name}=" in text) == (getattr(scenario.config, name) != default)
 
 

@@ -33,7 +33,7 @@ async def poller(client: Any) -> None:
 def test_generated_code_imports_the_programs_of_a_module(workload: Any) -> None:
     cluster = Cluster(size=1)
     cluster.start_workload(workload)
-    cluster.run_until_finished()
+    cluster.run_for(1_000)
     assert cluster.violations
 
     names: dict[str, Any] = {}

@@ -260,8 +260,8 @@ def test_a_distant_client_needs_no_longer_election_timeout():
 
 
 def test_errors_explanations_and_the_lab_give_the_same_advice():
+    round_trips_ms = dict.fromkeys(ROUND_TRIPS_MS, 900)
     with pytest.warns(UserWarning, match="election_timeout_ms") as caught:
-        round_trips_ms = dict.fromkeys(ROUND_TRIPS_MS, 900)
         cluster = Cluster(regions=REGIONS, round_trips_ms=round_trips_ms, **USUAL_TIMERS)
     advice = str(caught[0].message)
     with pytest.raises(ConditionNotReached, match=re.escape(advice)):

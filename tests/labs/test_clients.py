@@ -5,7 +5,7 @@ from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, names_after
 from helpers.student import Student
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import PRODUCTION, Cluster, ConfigError
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check, history
 from raftcore.cluster.cluster import simulation_of
@@ -114,16 +114,9 @@ def test_a_lease_counts_from_when_the_heartbeat_was_sent():
     assert 0 < lease.lease_until_ms - lease.at_ms < 137 - 2 * 20  # less the round trip
 
 
-def test_a_plain_cluster_asks_a_majority_for_a_lease_read():
-    def latency_ms(mode: str) -> float | None:
-        cluster = Cluster(seed=2)
-        cluster.client().set("x", 2)
-        read = cluster.submit(f"GET x {mode}")
-        assert read.result() == 2
-        return read.latency_ms
-
-    with pytest.warns(UserWarning, match="READ_INDEX"):
-        assert latency_ms("LEASE") == latency_ms("READ_INDEX")
+def test_a_plain_cluster_refuses_a_lease_read():
+    with pytest.raises(ConfigError, match="leader_guard"):
+        Cluster(seed=2).client().run("GET x LEASE")
 
 
 def test_a_new_leader_that_answers_too_early_misses_a_write():

@@ -72,9 +72,14 @@ def random_run(seed: int, open_loop: bool = False) -> Cluster:
 
 
 def requests_of(cluster: Cluster) -> list[object]:
-    """The requests, with the fields of each gesture, since gestures compare by identity."""
-    requests = cluster._simulation.requested_actions
-    return [asdict(request) | {"gesture": asdict(request.gesture)} for request in requests]
+    """The requests, with the fields of each gesture, since gestures compare by identity.
+
+    A gesture's number is left out, since no two gestures have the same.
+    """
+    return [
+        asdict(request) | {"gesture": asdict(request.gesture) | {"number": None}}
+        for request in cluster._simulation.requested_actions
+    ]
 
 
 def assert_equal_runs(one: Cluster, other: Cluster) -> None:

@@ -18,10 +18,8 @@ from raftcore.cluster.client_calls import (
     require_outcome,
     result_of,
 )
-from raftcore.cluster.lease_reads import check_leases_of_command
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import Simulation
-from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.handle import require_same_run
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
@@ -188,11 +186,8 @@ class Client(Named):
 
     def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
         simulation = self._current_simulation()
-        if isinstance(command, str):
-            command = parse_command(command, simulation.world.scenario.commands)
-        check_leases_of_command(simulation.world, command)  # before anything is sent
         with simulation.own_clock():
-            operation = simulation.submit(command, client=self._id, through=through)
+            operation = simulation.submit_for_user(command, self._id, through)
             return self._finish(simulation, operation)
 
     def _finish(self, simulation: Simulation, operation: SubmittedCommand) -> Completed:

@@ -15,6 +15,7 @@ from msgspec import NODEFAULT
 from msgspec.structs import fields
 
 from raftcore.cluster.client_calls import result_of
+from raftcore.cluster.lease_reads import lacks_lease
 from raftcore.cluster.servers import ClusterState, ServerState
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
@@ -127,6 +128,8 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     imported_names = sorted([*names, *(name for name in is_used if is_used[name])])
     if imported_names:
         yield f"from raftcore import {', '.join(imported_names)}"
+    if any(_needs_bare_action(action, scenario) for action in scenario.actions):
+        yield "from raftcore.actions import Submit"
     yield from dict.fromkeys(map(rule_names.definition, custom_rules))
     functions = [*(command.source for command in scenario.commands), *scenario.invariants]
     yield from dict.fromkeys(map(rule_names.function_definition, functions))
@@ -153,7 +156,7 @@ def _run_lines(
         if action.at_ms > clock_ms:
             clock_ms = action.at_ms
             yield f"cluster.run_to({clock_ms!r})"
-        call = f"cluster.{action_call(action, rule_names)}"
+        call = f"cluster.{_action_call(action, scenario, rule_names)}"
         if position in refused:
             yield f"with suppress({refused[position].__name__}):  # not possible with correct rules"
             yield INDENT + call
@@ -219,13 +222,13 @@ def _value(value: object) -> str:
     return repr(value.value if isinstance(value, ReadMode) else value)
 
 
-def action_call(action: Action, rule_names: RuleNames) -> str:
+def _action_call(action: Action, scenario: Scenario, rule_names: RuleNames) -> str:
     """The Cluster method call for this action, with optional fields passed by keyword."""
     method = method_name(type(action))
     if isinstance(action, act.Partition):
         return f"{method}({', '.join(repr(list(group)) for group in action.groups)})"
     if isinstance(action, act.Submit):
-        return _submit_call(action)
+        return _act_call(action) if _needs_bare_action(action, scenario) else _submit_call(action)
     if isinstance(action, act.StartWorkload) and action.programs:
         programs = ", ".join(map(rule_names.of_program, action.programs))
         settings = act.given_fields(action, ("clients", "sticky_reads"))
@@ -238,6 +241,16 @@ def action_call(action: Action, rule_names: RuleNames) -> str:
         elif value != field.default:
             arguments.append(f"{field.name}={_argument(field.name, value, rule_names)}")
     return f"{method}({', '.join(arguments)})"
+
+
+def _needs_bare_action(action: Action, scenario: Scenario) -> bool:
+    """Whether `Cluster.submit` may refuse this action, which a hunt has taken on purpose."""
+    return isinstance(action, act.Submit) and lacks_lease(action.command, scenario.config)
+
+
+def _act_call(action: act.Submit) -> str:
+    arguments = [action.at_ms, action.client, format_command(action.command), action.through]
+    return f"act(Submit({', '.join(map(repr, arguments))}))"
 
 
 def _submit_call(action: act.Submit) -> str:
@@ -345,7 +358,12 @@ def _latest_operations(scenario: Scenario, view: ClusterView) -> dict[int, Compl
         operations[positions[answer.client, answer.sequence_num]] = answer
     for client in view.pending:
         operations[positions[client, counts[client]]] = None
-    return operations
+    # `Cluster.act` returns no operation.
+    return {
+        position: answer
+        for position, answer in operations.items()
+        if not _needs_bare_action(scenario.actions[position], scenario)
+    }
 
 
 def _operation_variables(positions: Collection[int]) -> dict[int, str]:

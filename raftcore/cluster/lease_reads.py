@@ -1,19 +1,26 @@
 """Refuses to measure lease reads in a cluster that has no leases.
 
 A leader without a lease asks a majority, so such a read is safe, but it is a ReadIndex read under
-another name. Only the calls that wait for a read or start a workload are refused. Hunts submit such
-reads on purpose, and a replay repeats whatever its scenario holds.
+another name. Clients, `Cluster.submit` and workloads refuse it. The bare action `Submit` does not,
+since hunts send such reads on purpose, and a replay repeats whatever its scenario holds.
 """
 
 from raftcore.cluster.world import SimWorld
 from raftcore.vocabulary.actions import Action, StartWorkload, read_modes
 from raftcore.vocabulary.commands import Command, Get, ReadMode
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
+
+
+def lacks_lease(command: Command, config: Config) -> bool:
+    """Whether this is a lease read, and the built-in Raft has no leases with this config."""
+    is_lease_read = isinstance(command, Get) and (command.mode or config.reads) is ReadMode.LEASE
+    return is_lease_read and not config.leader_guard
 
 
 def check_leases_of_command(world: SimWorld, command: Command) -> None:
     """Raise ConfigError if this is a lease read, and there are no leases."""
-    if isinstance(command, Get) and (command.mode or world.config.reads) is ReadMode.LEASE:
+    if lacks_lease(command, world.config):
         _require_leases(world)
 
 

@@ -29,7 +29,7 @@ class Submission:
     ) -> None:
         simulation.wait_to_act()
         with simulation.lock:
-            operation = simulation.submit(command, client=client, through=through)
+            operation = simulation.submit_for_user(command, client, through)
             self._request_position = len(simulation.requested_actions) - 1
             # Forks share this object. An equal action in another run is another submission.
             self._action = simulation.requested_actions[self._request_position].action

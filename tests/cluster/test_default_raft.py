@@ -64,4 +64,4 @@ def test_a_workload_without_reads_needs_no_leases():
 @pytest.mark.parametrize("config, has_leases", [(Config(), False), (PRODUCTION, True)])
 def test_the_command_bar_says_if_there_are_no_leases(config: Config, has_leases: bool):
     about = {one["text"]: one["about"] for one in examples(Cluster(config=config).view, {})}
-    assert ("READ_INDEX" not in about["GET mykey LEASE"]) == has_leases
+    assert ("refuses" not in about["GET mykey LEASE"]) == has_leases

@@ -6,7 +6,7 @@ import pytest
 from helpers.seeds import seeds
 
 from raftcore import Cluster, ConfigError, Rules, Scenario, diff
-from raftcore.actions import StartWorkload
+from raftcore.actions import StartWorkload, Submit
 from raftcore.consensus.extensions.reads import answer_read
 from raftcore.study import under_load
 
@@ -92,7 +92,7 @@ def test_a_lease_read_takes_one_round_trip():
 LEASE_READS = {
     "get": lambda: Cluster().client().get("x", mode="lease"),
     "run": lambda: Cluster().client().run("GET x LEASE"),
-    "result": lambda: Cluster().submit("GET x LEASE").result(),
+    "submit": lambda: Cluster().submit("GET x LEASE"),
     "setting": lambda: Cluster(reads="lease", leader_guard=False).client().get("x"),
     "workload": lambda: Cluster(reads="lease", leader_guard=False).start_workload(),
     "program": lambda: Cluster(reads="lease", leader_guard=False).start_workload(reader),
@@ -113,6 +113,15 @@ def test_a_refused_lease_read_is_not_sent():
     with pytest.raises(ConfigError):
         cluster.client().get("x", mode="lease")
     assert cluster.scenario.actions == ()
+
+
+def test_generated_code_repeats_a_lease_read_that_a_hunt_has_sent_without_leases():
+    cluster = Cluster(size=3)
+    cluster.act(Submit(300, "C1", "GET x LEASE", "S2"))
+    cluster.run_for(600)
+    namespace: dict = {}
+    exec(cluster.as_code(), namespace)
+    assert diff(namespace["cluster"], cluster) is None
 
 
 def test_a_rule_for_reads_may_have_its_own_leases():

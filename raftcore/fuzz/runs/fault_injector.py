@@ -6,7 +6,7 @@ Random runs and longer sequences of faults are built from these.
 from collections.abc import Sequence
 from random import Random
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.trace.view import idle_clients
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Command, Get, ReadMode, Set
@@ -74,11 +74,15 @@ class FaultInjector:
             command = self.random.choice(self.requests)
         else:
             command = Set(key, self.random.choice("abc"))
-        self.cluster.submit(command, client=client, through=leader)
+        self.submit(command, client, leader)
         return client
 
     def read(self, leader: ServerId, key: str, mode: ReadMode) -> None:
-        self.cluster.submit(Get(key, mode), client=self._idle_client(READERS), through=leader)
+        self.submit(Get(key, mode), self._idle_client(READERS), leader)
+
+    def submit(self, command: Command, client: ClientId, through: ServerId | None) -> None:
+        """Unlike `Cluster.submit`, this also sends a lease read if there are no leases."""
+        simulation_of(self.cluster).submit(command, client=client, through=through)
 
     def flood_with_reads(self, leader: ServerId, times: int) -> None:
         """Submit `times` reads in one round trip, so that many heartbeat rounds are pending."""

@@ -294,7 +294,7 @@ class RandomRun(FaultInjector):
     def _submit_command(self) -> None:
         through = self.random.choice([None, self._target_server()])
         client = self.random.choice(["C1", "C2", "C3", "C4", "C5"])
-        self.cluster.submit(self._draw_command(), client=client, through=through)
+        self.submit(self._draw_command(), client, through)
 
     def _add_server(self) -> None:
         if len(self.cluster.server_ids) < SMALL_CLUSTER:  # so that a lab can show a failure
@@ -387,7 +387,7 @@ class RandomRun(FaultInjector):
         random = self.random
         if random.random() < 0.5:
             client = random.choice(WRITERS)
-            self.cluster.submit(self._draw_command(), client=client, through=leader)
+            self.submit(self._draw_command(), client, leader)
             self.cluster.run_for(self._short_time_ms())
         faults: list[Callable[[ServerId], None]] = [
             self.cluster.crash,

@@ -21,7 +21,7 @@ READ_MODES = {
     ),
 }
 NO_LEASES = (
-    "Here this works like READ_INDEX, since leases need leader stickiness. "
+    "This cluster refuses it, since leases need leader stickiness. "
     "Use config=PRODUCTION (thesis 6.4.1)."
 )
 # A node is a server that runs another Raft implementation than the built-in one.

@@ -206,7 +206,7 @@ def eventful_run(config: Config) -> Cluster:
         cut(one, other); set_link(leader, other, reordering=0.5, delay_ms=(20, 40))
         heal(); partition([leader], [one, other]); run_for(400); heal()
         time_out(one); time_out(other)
-        add_server(); start_workload([counter, visitor]); run_for(400)
+        add_server(); start_workload([counter, visitor], sticky_reads=True); run_for(400)
         transfer_leadership(one)
         remove_server("S4")
         flip_bit(one); set_disk(one, sync_fails=True); submit("DELETE a"); submit("SET c true")

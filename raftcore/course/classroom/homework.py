@@ -59,7 +59,7 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
     outcomes = [
         _answer_outcome(prediction, answer, file)
         for file, answer in saved_answers
-        if (answer.scenario, answer.at_ms) == (prediction.scenario, prediction.at_ms)
+        if answer.has_situation(prediction)
     ]
     if outcomes:
         return min(outcomes, key=lambda outcome: outcome.grade.points)

@@ -84,6 +84,10 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     def _has_scenario(self, prediction: Prediction) -> bool:
         return without_any_pins(self.scenario) == without_any_pins(prediction.scenario)
 
+    def has_situation(self, prediction: Prediction) -> bool:
+        """Whether this answer is about the same run and moment as `prediction`."""
+        return self._has_scenario(prediction) and self.at_ms == prediction.at_ms
+
     def why_outdated(self, prediction: Prediction) -> str:
         """How the question has changed since this answer; "" if it hasn't, or this is right."""
         try:
@@ -111,7 +115,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         """
         if self.student:
             prediction = Prediction(self.question, student=self.student)
-            if not self._has_scenario(prediction) or prediction.at_ms != self.at_ms:
+            if not self.has_situation(prediction):
                 raise ControlError(
                     f"the saved answer is for a different situation than {self.student} gets now; "
                     "answer again"

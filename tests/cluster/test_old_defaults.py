@@ -3,10 +3,13 @@
 Each run relies on one default that is different now; its name says which.
 """
 
+import json
 from pathlib import Path
+from random import Random
 
 import msgspec
 import pytest
+from helpers.seeds import seeds
 
 from raftcore import Cluster, Config, Recording, Scenario, diff
 from raftcore.actions import StartWorkload
@@ -94,6 +97,28 @@ def test_a_handwritten_file_keeps_the_defaults_of_its_version():
     saved = Scenario.from_json(text)
     assert saved.config == Config(reads="lease", leader_guard=False)
     assert saved.actions == (StartWorkload(0, clients=10, rate=500),)
+
+
+@pytest.mark.parametrize("way", ["submit", "requests"])
+@pytest.mark.parametrize("seed", seeds(6, weekly=60))
+def test_an_old_workload_keeps_its_keys_however_the_user_wrote_them(seed: int, way: str):
+    """In 1.x, a workload always used order:1, order:2 and so on."""
+    random = Random(seed)
+    key_count = random.choice([1, 3, 12])
+    write = random.choice(["SET {} a", "APPEND {} a", "DELETE {}", "CAS {} ABSENT a"])
+    command = write.format(f"order:{random.randint(1, key_count)}")
+    cluster = Cluster(size=3, seed=seed)
+    if way == "submit":
+        cluster.submit(command)
+    else:
+        cluster.start_workload(requests=random.sample([command, "GET city"], 2))
+    cluster.run_for(1_000)
+    cluster.start_workload(rate=200, keys=key_count)
+    contents = json.loads(cluster.scenario.to_json()) | {"version": 3}
+
+    old_run = repeat(Scenario.from_json(json.dumps(contents)), 1_600)
+    used_keys = set(old_run.recording.operations["key"]) - {"city"}
+    assert used_keys == {f"order:{number}" for number in range(1, key_count + 1)}
 
 
 def test_saved_answers_and_challenges_keep_their_points():

@@ -59,6 +59,27 @@ def test_the_users_last_write_to_each_key_stays(seed: int):
     assert not cluster.violations
 
 
+@pytest.mark.parametrize("seed", seeds(10, weekly=200))
+def test_writes_that_queue_behind_other_commands_stay_too(seed: int):
+    random = Random(seed)
+    cluster = Cluster(size=3, seed=seed)
+    cluster.client("C1").set("city", "Oslo")
+    cluster.start_workload(clients=3, keys=KEYS, read_share=0, always_busy=True)
+    cluster.run_for(500)
+    # The workload's writes are on their way for longer than the user's commands take.
+    for client in "C101", "C102", "C103":
+        for server in cluster.server_ids:
+            cluster.set_link(client, server, delay_ms=random.uniform(300, 450))
+    cluster.run_for(random.uniform(80, 120))
+
+    expected_store = {f"order:{number}": f"mine{number}" for number in range(1, KEYS + 1)}
+    for key, value in random.sample(sorted(expected_store.items()), KEYS):
+        cluster.submit(random.choice(["GET city", "SET city Rome"]), client="C1")
+        cluster.submit(f"SET {key} {value}", client="C1")
+    cluster.run_for(3_000)
+    assert {key: cluster.client().get(key) for key in expected_store} == expected_store
+
+
 def test_the_labs_menu_leaves_the_keys_of_the_guides_first_experiment():
     cluster = Cluster(size=3)
     keys = [f"order:{number}" for number in range(12)]

@@ -125,6 +125,31 @@ def test_random_clicks_lose_only_what_the_user_deletes_or_takes_back(seed: int):
                 assert any(keys <= heir for heir in heirs), f"{kind} at step {step}, run {run}"
 
 
+@pytest.mark.parametrize("is_paused", [False, True], ids=["time passes", "all at one instant"])
+@pytest.mark.parametrize("seed", seeds(4, weekly=60))
+def test_undos_after_a_deletion_keep_the_writes_that_the_deletion_left(seed: int, is_paused: bool):
+    random = Random(seed)
+    write_count = random.randint(3, 5)
+    undo_count = random.randint(1, write_count - 1)
+    with Lab(led_cluster(), playing=False) as lab:
+        click(lab, "ForkRun")
+        if random.random() < 0.5:
+            click(lab, "StopComparing")
+        for number in range(write_count):
+            if is_paused:
+                click(lab, "SubmitText", client="C1", text=f"SET key{number} 1")
+            else:
+                write(lab, f"key{number}")
+        for _ in range(undo_count):
+            click(lab, "Undo")
+        click(lab, "DeleteRun", run=2)
+
+        kept_keys = {"city", *(f"key{number}" for number in range(write_count - undo_count))}
+        for _ in range(write_count - undo_count):
+            click(lab, "Undo")
+            assert set().union(*map(written_keys, lab._player.playhead.branches)) == kept_keys
+
+
 def test_deleting_an_undone_run_keeps_the_current_one():
     cluster = led_cluster()
     with Lab(cluster, playing=False) as lab:

@@ -306,7 +306,7 @@ def _submit(
     if workload is None or workload.requests or workload.programs:  # the user chose the command
         world.workload_keys.reserve(client, operation)
     elif owns_keys(workload):
-        world.workload_keys.follow_workload_command(operation)
+        operation.on_begin = world.workload_keys.begin_workload_command
     client.enqueue(operation)
     return operation
 

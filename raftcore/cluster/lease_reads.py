@@ -1,8 +1,8 @@
 """Refuses to measure lease reads in a cluster that has no leases.
 
 A leader without a lease asks a majority, so such a read is safe, but it is a ReadIndex read under
-another name. Clients, `Cluster.submit` and workloads refuse it. The bare action `Submit` does not,
-since hunts send such reads on purpose, and a replay repeats whatever its scenario holds.
+another name. Clients, `Cluster.submit` and workloads refuse it. The bare action `Submit` and client
+programs don't, since hunts run them with and without leases, and replays must repeat that.
 """
 
 from raftcore.cluster.world import SimWorld
@@ -26,7 +26,9 @@ def check_leases_of_command(world: SimWorld, command: Command) -> None:
 
 def check_leases_of_workload(world: SimWorld, action: Action) -> None:
     """Raise ConfigError if this starts a workload with lease reads, and there are no leases."""
-    if isinstance(action, StartWorkload) and ReadMode.LEASE in read_modes(action, world.config):
+    if not isinstance(action, StartWorkload) or action.programs:
+        return
+    if ReadMode.LEASE in read_modes(action, world.config):
         _require_leases(world)
 
 

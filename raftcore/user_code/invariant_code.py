@@ -75,8 +75,8 @@ def check_can_fail(name: str, invariant: Callable[..., Any]) -> None:
             )
     if not _can_return_false(code) and not any(map(_may_raise, _reachable_values(invariant))):
         raise ConfigError(
-            f"the invariant {name} can never fail, since it neither returns False nor raises an "
-            f"exception; {_ADVICE}"
+            f"the invariant {name} has no check that can fail, since it never returns False, and "
+            f"has no assert or raise; {_ADVICE}"
         )
 
 

@@ -1,13 +1,15 @@
 """With default settings, a run measures what the user asked for."""
 
+from contextlib import suppress
 from random import Random
 
 import pytest
 from helpers.seeds import seeds
 
-from raftcore import Cluster, ConfigError, Rules, Scenario, diff
+from raftcore import Cluster, Config, ConfigError, Rules, Scenario, diff
 from raftcore.actions import StartWorkload, Submit
 from raftcore.consensus.extensions.reads import answer_read
+from raftcore.fuzz import hunt
 from raftcore.study import under_load
 
 
@@ -95,7 +97,6 @@ LEASE_READS = {
     "submit": lambda: Cluster().submit("GET x LEASE"),
     "setting": lambda: Cluster(reads="lease", leader_guard=False).client().get("x"),
     "workload": lambda: Cluster(reads="lease", leader_guard=False).start_workload(),
-    "program": lambda: Cluster(reads="lease", leader_guard=False).start_workload(reader),
     "requests": lambda: Cluster().start_workload(requests=["GET x LEASE"]),
     "action": lambda: Cluster().act(StartWorkload(50, requests=["GET x LEASE"])),
     "study": lambda: under_load(seed=1, read_share=0.5, reads="lease", leader_guard=False),
@@ -122,6 +123,17 @@ def test_generated_code_repeats_a_lease_read_that_a_hunt_has_sent_without_leases
     namespace: dict = {}
     exec(cluster.as_code(), namespace)
     assert diff(namespace["cluster"], cluster) is None
+
+
+async def lease_reader(client):
+    with suppress(TimeoutError):
+        await client.get("x", mode="lease")
+
+
+def test_a_hunt_runs_a_program_with_and_without_leases():
+    for has_guard in (False, True):
+        config = Config(reads="lease", leader_guard=has_guard)
+        assert hunt(workload=lease_reader, config=config, seeds=3, cores=1) is None
 
 
 def test_a_rule_for_reads_may_have_its_own_leases():

@@ -100,6 +100,35 @@ def test_a_workload_keeps_its_number_of_keys_and_the_names_that_are_free():
     assert workload_keys(cluster) == ["order:1", "order:3", "workload:2"]
 
 
+@pytest.mark.parametrize("seed", seeds(4, weekly=40))
+def test_the_users_write_does_not_wait_for_the_workloads_backlog(seed: int):
+    cluster = Cluster(size=3, seed=seed)
+    cluster.act(StartWorkload(0, clients=3, rate=300, keys=2, read_share=0))
+    cluster.run_for(2_000)
+    write = cluster.submit("SET order:1 mine")
+    write.result()
+    assert write.latency_ms < 500  # The backlog takes over ten seconds.
+    cluster.stop_workload()
+    cluster.run_for(20_000)
+    assert cluster.client().get("order:1") == "mine"
+    assert not cluster.violations
+    # The table has the commands that were really sent.
+    operations = cluster.recording.operations.query("operation == 'set'")
+    assert operations["took_effect"].all()
+    assert operations.query("key == 'order:1'").nlargest(1, "index")["client"].item() == "C1"
+
+
+def test_a_workload_that_only_reads_finds_what_an_earlier_one_wrote():
+    cluster = Cluster(size=3, commands=[place_order])
+    cluster.start_workload(keys=2, read_share=0)
+    cluster.run_for(1_500)
+    cluster.start_workload(keys=2, read_share=1)
+    cluster.run_for(1_000)
+    reads = cluster.recording.operations.query("operation == 'get' and outcome == 'ok'")
+    assert len(reads) > 0
+    assert reads["result"].notna().all()
+
+
 def place_order(store, number: int):
     store[f"order:{number}"] = "mine"
 

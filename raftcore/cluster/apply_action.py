@@ -344,6 +344,7 @@ def apply_stop_workload(world: SimWorld, action: act.StopWorkload) -> None:
     world.emit_action(action)
     world.stop_workload()
     world.stop_workload = None
+    world.stop_totals = world.totals
 
 
 @applies(act.StartNemesis)

@@ -36,7 +36,7 @@ class ProgramState(Struct):
     longest_sleep_ms: float = 0.0
     ended_ms: float | None = None
     raised: tuple[str, str] | None = None
-    failure: tuple[Exception, str] | None = None
+    failure: tuple[BaseException, str] | None = None
     callers: tuple[tuple[str, int], ...] = ()
 
     @property

@@ -1,10 +1,12 @@
 """The warm-up of a workload, in which clients find the leader and open their sessions.
 
-Measures leave this period out. Its end follows from the scenario, so forks and recordings are
-measured in the same way as their cluster.
+Measures leave this period out, and rates also the time after a workload was stopped. Both follow
+from the scenario, so forks and recordings are measured in the same way as their cluster.
 """
 
-from raftcore.vocabulary.actions import StartWorkload
+from math import inf
+
+from raftcore.vocabulary.actions import StartWorkload, StopWorkload, Submit
 from raftcore.vocabulary.scenario import Scenario
 
 WARM_UP_MS = 500.0
@@ -22,3 +24,13 @@ def warm_up_end_ms(scenario: Scenario) -> float:
     """When the first workload has warmed up; 0 without one."""
     start_ms = workload_start_ms(scenario)
     return 0.0 if start_ms is None else start_ms + WARM_UP_MS
+
+
+def load_end_ms(scenario: Scenario) -> float:
+    """When a workload was stopped, if no other load has followed; otherwise infinity."""
+    for action in reversed(scenario.actions):
+        if isinstance(action, StopWorkload):
+            return action.at_ms
+        if isinstance(action, StartWorkload | Submit):
+            break
+    return inf

@@ -216,9 +216,23 @@ def read_file(path: Path) -> bytes:
         return file.read()
 
 
+def is_recording(path: Path) -> bool:
+    """Whether the ends of this file are those of a recording. Raises OSError."""
+    try:
+        with path.open("rb") as file:
+            _check_ends(file, str(path))
+            _check_footer(file, str(path))
+    except FileError:
+        return False
+    return True
+
+
 def _check_ends(file: IO[bytes], name: str) -> None:
     if file.read(len(PARQUET)) != PARQUET:
-        raise FileError(f"{name} is not a recording from this lab; recordings are Parquet files")
+        raise FileError(
+            f"{name} is not a recording from this lab; recordings are Parquet files. For a "
+            "scenario file, use Scenario.load"
+        )
     size = file.seek(0, SEEK_END)
     file.seek(-len(PARQUET), SEEK_END)
     shortest_file_bytes = 12  # PARQUET, the length of the footer, and PARQUET again

@@ -407,7 +407,7 @@ def _one_line_text(value: object) -> str:
     return " ".join(text.encode(errors="replace").decode().split())
 
 
-def describe_error(error: Exception) -> str:
+def describe_error(error: BaseException) -> str:
     """What a function raised, and at which line.
 
     This becomes part of the trace, so it names no file or cell: running a cell again renames it.
@@ -419,7 +419,7 @@ def describe_error(error: Exception) -> str:
     return f"{description} ({place})" if place else description
 
 
-def kind_and_place(error: Exception) -> tuple[str, str]:
+def kind_and_place(error: BaseException) -> tuple[str, str]:
     """The name of an exception, and the user's line that raised it or ""."""
     if isinstance(error, RecursionError):  # its line depends on the caller's stack
         return "RecursionError", ""

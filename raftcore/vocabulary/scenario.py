@@ -286,7 +286,13 @@ class Scenario(
         """
         file = check_path(path)
         check_file_size(file, "a scenario", FORMAT.encode())
-        return cls.from_json(file.read_bytes(), str(path))
+        contents = file.read_bytes()
+        if contents.startswith(b"PAR1"):
+            raise FileError(
+                f"{path} is a Parquet file, and not a scenario; for a recording, use "
+                "Recording.load(path), which has a `scenario`"
+            )
+        return cls.from_json(contents, str(path))
 
 
 def number_gestures(gestures: Iterable[object]) -> tuple[int, ...] | UnsetType:

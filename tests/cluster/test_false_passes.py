@@ -4,6 +4,7 @@ import pytest
 from helpers.seeds import seeds
 
 from raftcore import Cluster, ConfigError, RuleError
+from raftcore.checks import Verdict
 
 
 async def has_leader(cluster):
@@ -77,6 +78,22 @@ def test_waiting_for_programs_raises_if_any_has_failed(seed: int, trace: bool):
             cluster.run_until_finished()
         assert isinstance(error.value.__cause__, AssertionError)
     cluster.run_for(100)  # The run goes on.
+
+
+def test_a_failing_pytest_raises_in_a_program_counts_like_an_assert():
+    async def program(client):
+        with pytest.raises(KeyError):
+            await client.set("x", 1)
+
+    cluster = Cluster(size=3)
+    cluster.start_workload(program, clients=1)
+    with pytest.raises(RuleError, match="DID NOT RAISE"):
+        cluster.run_until_finished()
+    assert [violation.property for violation in cluster.violations] == ["Client Programs"]
+
+
+def test_only_a_linearizable_verdict_is_true():
+    assert [verdict for verdict in Verdict if verdict] == [Verdict.LINEARIZABLE]
 
 
 def test_errors_for_durations_name_what_to_write():

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from helpers.needs import needs_posix
 
-from raftcore import ControlError, FileError, Recording, RuleError, Scenario
+from raftcore import Cluster, ControlError, FileError, Recording, RuleError, Scenario
 from raftcore.cli.main import main
 from raftcore.course import load_raft, score
 from raftcore.course.classroom.course_file import load_course, load_modules
@@ -130,3 +130,23 @@ def test_other_json_is_not_scored_as_a_file_without_answers(text: str, tmp_path:
     (tmp_path / "lab.ipynb").write_text(text, encoding="utf-8")
     with pytest.raises(FileError, match=r"lab\.ipynb"):
         score(tmp_path / "lab.ipynb")
+
+
+def test_swapped_files_name_the_right_loader(tmp_path: Path):
+    cluster = Cluster(size=1)
+    cluster.recording.save(tmp_path / "run.parquet")
+    cluster.scenario.save(tmp_path / "run.json")
+    with pytest.raises(FileError, match=r"Recording\.load"):
+        Scenario.load(tmp_path / "run.parquet")
+    with pytest.raises(FileError, match=r"Scenario\.load"):
+        Recording.load(tmp_path / "run.json")
+
+
+def test_tables_replace_older_tables_but_no_recording(tmp_path: Path):
+    run = Cluster(size=1).recording
+    run.save_tables(tmp_path)
+    run.save_tables(tmp_path)
+    run.save(tmp_path / "events.parquet")
+    with pytest.raises(FileError, match=r"events\.parquet"):
+        run.save_tables(tmp_path)
+    assert Recording.load(tmp_path / "events.parquet").scenario == run.scenario

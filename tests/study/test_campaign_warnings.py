@@ -32,6 +32,7 @@ def test_a_parameter_without_effect_is_named_even_when_resuming(values, tmp_path
         assert all(str(value) in str(warning.message) for value in values)
 
 
+@pytest.mark.filterwarnings("ignore:All seeds")  # the measure is made up
 def test_only_the_values_with_equal_results_are_named():
     with pytest.warns(UserWarning, match="22, 33") as caught:
         sweep(lambda _, limit: min(limit, 20) / 7, limit=[11, 22, 33])
@@ -47,6 +48,7 @@ def test_only_the_values_with_equal_results_are_named():
     ],
     ids=["only counts", "one seed differs", "one setting differs"],
 )
+@pytest.mark.filterwarnings("ignore:All seeds")  # the measure is made up
 def test_results_that_may_agree_by_chance_or_that_differ_cause_no_warning(result):
     sweep(result, a=[1, 2], b=[0, 1])
 

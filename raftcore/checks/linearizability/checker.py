@@ -41,11 +41,17 @@ It includes values, so a few long ones can use it up in a few steps.
 
 
 class Verdict(StrEnum):
-    """The outcome of `check`. UNKNOWN means that it found neither an order nor a contradiction."""
+    """The outcome of `check`. UNKNOWN means that it found neither an order nor a contradiction.
+
+    As a condition, only LINEARIZABLE is true.
+    """
 
     LINEARIZABLE = "linearizable"
     NOT_LINEARIZABLE = "not linearizable"
     UNKNOWN = "unknown"
+
+    def __bool__(self) -> bool:
+        return self is Verdict.LINEARIZABLE
 
 
 @public_class

@@ -73,4 +73,7 @@ def require_run(value: object) -> None:
     """Raise ConfigError unless the value is a cluster or a recording."""
     # Look at the type, since reading the value's properties would compute a view.
     if not all(hasattr(type(value), name) for name in _RUN_PROPERTIES):
-        raise ConfigError(f"{short_repr(value)} is not a run; give a cluster or a recording")
+        raise ConfigError(
+            f"{short_repr(value)} is not a run; give a cluster or a recording, such as "
+            'Recording.load("run.parquet")'
+        )

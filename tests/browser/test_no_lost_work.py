@@ -16,6 +16,7 @@ from browser.notebook_page import (
     write_notebook,
 )
 from browser.pane_page import CURRENT_IS_CONNECTED, OPEN, TAB, assert_halves
+from widgets.jupyter.dock_output import REPLACED_TEXT
 from widgets.play.slow_motion import MAX_HIDDEN_S
 
 CLUSTER = """from raftcore import Cluster
@@ -121,8 +122,50 @@ def test_a_double_click_forks_once_and_deletes_one_run(notebook: Page):
     expect(button(notebook, "runs")).to_contain_text("3 runs", timeout=LIMIT_MS)
     button(notebook, "runs").click()
     double_click(notebook.locator("[data-do=delete-run]:visible").first)
-    expect(button(notebook, "runs")).to_contain_text("2 runs", timeout=LIMIT_MS)
+    question = notebook.locator(".rl-question")
+    expect(question).to_contain_text("Delete the run named", timeout=LIMIT_MS)
+    button(notebook, "leave-it").click()
+    expect(question).to_be_hidden(timeout=LIMIT_MS)
+    assert printed(notebook, "len(lab.runs)") == "3"
+
+    button(notebook, "runs").click()
+    notebook.locator("[data-do=delete-run]:visible").first.click()
+    expect(button(notebook, "leave-it")).to_be_focused(timeout=LIMIT_MS)
+    double_click(button(notebook, "confirm-delete"))
+    expect(notebook.locator(".rl-note")).to_contain_text("Deleted the run", timeout=LIMIT_MS)
     assert printed(notebook, "len(lab.runs)") == "2"
+
+
+def test_typing_after_a_click_on_submit_or_a_suggestion_goes_into_the_field(notebook: Page):
+    def expect_typing(text: str) -> None:
+        notebook.keyboard.type(text)
+        expect(field).to_have_value(text)
+
+    opened(notebook, DOCKED)
+    field = notebook.locator(FIELD)
+    for number, click in enumerate([Locator.click, double_click]):
+        click(button(notebook, "submit"))
+        expect_typing(f"SET zip 015{number}")
+
+        notebook.locator(".rl-field > span > button").click()
+        click(notebook.locator(".rl-field .rl-dropdown button").first)
+        expect(field).to_be_focused()
+    assert printed(notebook, "len(lab.runs), len(cluster.scenario.actions)") == "1 3"
+
+    assert printed(notebook, "setattr(lab, 'shown_ms', 100)") == "None"
+    for answer in ("leave-it", "fork-and-do"):
+        button(notebook, "submit").click()
+        button(notebook, answer).click(timeout=LIMIT_MS)
+        expect(notebook.locator(".rl-question")).to_be_hidden(timeout=LIMIT_MS)
+        expect_typing(f"SET zip {answer}")
+
+
+def test_a_second_lab_on_a_cluster_has_the_runs_of_the_first(notebook: Page):
+    opened(notebook, DOCKED, "lab.undo()", "lab = Lab(cluster, playing=False).dock()")
+    expect(notebook.get_by_text(REPLACED_TEXT)).to_be_visible(timeout=LIMIT_MS)
+    button(notebook, "runs").click(timeout=LIMIT_MS)
+    notebook.locator(".rl-fork-rows [data-run='1']").click()
+    assert printed(notebook, "cluster.servers[cluster.leader].kv_store['city']") == "Oslo"
 
 
 def test_a_double_click_on_a_step_button_takes_two_steps(notebook: Page):

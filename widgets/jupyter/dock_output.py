@@ -19,7 +19,11 @@ from widgets.jupyter.dock_pane import dock_pane
 from widgets.jupyter.updatable_output import UpdatableOutput
 
 DOCKED_TEXT = "When this cell runs in JupyterLab, the lab opens beside the notebook."
-REPLACED_TEXT = "Another lab has replaced this cell's lab. Run this cell again to bring it back."
+REPLACED_TEXT = (
+    "Another lab has replaced this cell's lab. To continue with a cluster and its runs, run "
+    "Lab(cluster).dock() in a new cell. A cell that creates a cluster starts afresh if you run it "
+    "again."
+)
 
 _outputs: "set[DockOutput]" = set()
 """The outputs whose widgets have not been removed."""

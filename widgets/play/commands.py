@@ -159,6 +159,12 @@ class Undo(Struct, frozen=True, tag=True):
     """Take back the latest action: continue in a fork just before it."""
 
 
+class AskToDelete(Struct, frozen=True, tag=True):
+    """Ask the user whether to delete the run with this number."""
+
+    run: int
+
+
 class DeleteRun(Struct, frozen=True, tag=True):
     """Remove the run with this number. Its forks stay."""
 
@@ -238,6 +244,7 @@ PlayerCommand: TypeAlias = (
     | StopComparing
     | ForkRun
     | Undo
+    | AskToDelete
     | DeleteRun
     | CancelFork
     | Dismiss

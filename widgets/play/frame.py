@@ -74,6 +74,7 @@ class LabState(Struct, frozen=True, kw_only=True):
         confirmation: What the latest command did, or "".
         memory_warning: Why the memory limit has paused the lab, or "".
         fork_prompt: The offer to fork for an action in the past or on a recording, or "".
+        run_to_delete: The number of the run whose deletion the user must confirm, if any.
         undo_text: What Undo would take back, such as "crash S1", or "".
         clipboard: The latest text to be copied.
         submitted: How many commands the user has submitted with the lab's controls.
@@ -91,6 +92,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     confirmation: str = ""
     memory_warning: str = ""
     fork_prompt: str = ""
+    run_to_delete: int | None = None
     undo_text: str = ""
     story: StoryProgress | None = None
     fork_progress: ForkProgress | None = None

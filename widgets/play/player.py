@@ -135,6 +135,8 @@ class Player:
         """The latest error or violation, or "". The next command clears it."""
         self.confirmation = ""
         """What the latest command did, or "". The next command clears it."""
+        self.run_to_delete: int | None = None
+        """The number of the run whose deletion the user must confirm. Any command clears it."""
         self._memory_warning = ""
         """Why the memory limit has paused the lab, or "". It stays until `play` or `dismiss`."""
         self._open_question: OpenQuestion | None = None
@@ -395,11 +397,17 @@ class Player:
             self._add_fork(builder)
         self._pacer.wake()
 
+    def ask_to_delete(self, number: int) -> None:
+        """Ask the user whether to delete this run. Raises ConfigError."""
+        self.run_to_delete = self.playhead.branch_numbered(number).number
+
     def delete_run(self, number: int) -> None:
         """Remove a run from the lab, but not its forks. Raises ConfigError and ControlError."""
         with self._lock:
             self._forks.require_none()
+            name = self.playhead.branch_numbered(number).name
             self.playhead.delete(number)
+            self.confirmation = f"Deleted the run named “{name}”."
             self._forks.forget_deleted(self.playhead.branches)
 
     def cancel_fork(self) -> None:
@@ -707,6 +715,7 @@ class Player:
             confirmation=self.confirmation,
             memory_warning=self._memory_warning,
             fork_prompt=self.fork_prompt,
+            run_to_delete=self.run_to_delete,
             undo_text=undo_text(moments),
             story=self._introduction.story if self._introduction else self.story,
             fork_progress=builder.progress if builder else None,

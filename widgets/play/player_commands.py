@@ -37,6 +37,7 @@ def handle_request(player: Player, ui_command: commands.UiCommand, act: Callable
     click = Click(ui_command)
     player.notice = ""
     player.confirmation = ""
+    player.run_to_delete = None
     player.end_introduction()
     player.guard(lambda: player.playhead.follow_handle())  # noqa: PLW0108  `playhead` may raise
     with acting_for(click):
@@ -204,6 +205,7 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.StopComparing: lambda player, _: player.playhead.stop_comparing(),
     commands.ForkRun: lambda player, _: player.fork(),
     commands.Undo: lambda player, _: player.undo(),
+    commands.AskToDelete: lambda player, command: player.ask_to_delete(command.run),
     commands.DeleteRun: lambda player, command: player.delete_run(command.run),
     commands.CancelFork: lambda player, _: player.cancel_fork(),
     commands.Dismiss: lambda player, _: player.dismiss(),

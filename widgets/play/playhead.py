@@ -118,6 +118,20 @@ class Playhead:
             self.follow_handle()
             return tuple(_public_run(branch) for branch in self.branches)
 
+    def take_over(self, branches: list[Branch]) -> None:
+        """Continue with the runs of a closed lab, one of which is the selected run.
+
+        A playhead that has several runs of its own keeps those instead.
+        """
+        with self.lock:
+            if len(self.branches) > 1 or len(branches) < 2:
+                return
+            owner = self.main.branch.owner
+            self.branches = list(branches)
+            self._next_number = max(branch.number for branch in branches) + 1
+            self._adopt(owner)
+            self.compared.branch = self.main.branch
+
     def follow_handle(self) -> None:
         """If another playhead has switched the user's cluster, show the present of its new run."""
         with self.lock:
@@ -437,9 +451,9 @@ class Playhead:
         Raises ConfigError, and ControlError for the first run.
         """
         with self.lock:
-            branch = self._branch_numbered(number)
+            branch = self.branch_numbered(number)
             if branch is self.branches[0]:
-                raise ControlError(f"{branch.name} can't be deleted: this lab was opened with it")
+                raise ControlError(f"{branch.name} can't be deleted: it is the lab's first run")
             at_ms = self.shown_ms
             if branch is self.main.branch:
                 self._control(branch.parent or self.branches[0])
@@ -463,10 +477,11 @@ class Playhead:
     def select(self, number: object) -> None:
         """Select the run with this number, and compare it with the one selected before.
 
-        A recipe is compared only with its own forks. Raises ConfigError.
+        A recipe is compared only with its own forks. The moment stays, except on the way back from
+        an Undo, which leads from the present to the present. Raises ConfigError.
         """
         with self.lock:
-            branch = self._branch_numbered(number)
+            branch = self.branch_numbered(number)
             previous = self.main.branch
             at_ms = self.shown_ms
             is_related = branch.ancestry[-1] is previous.ancestry[-1]
@@ -476,13 +491,20 @@ class Playhead:
                 self.is_comparing = False
                 self.go_to_end()
                 return
+            is_restoring = not self.shows_past and any(
+                moment.branch.is_undo and moment.branch.parent is branch for moment in self.moments
+            )
             if branch is not previous:
                 self._control(branch)
                 self.compared.branch = previous
                 self.is_comparing = True
-            self.go_to(at_ms)
+            if is_restoring and branch.cluster:
+                self.go_to_end()
+            else:
+                self.go_to(at_ms)
 
-    def _branch_numbered(self, number: object) -> Branch:
+    def branch_numbered(self, number: object) -> Branch:
+        """The run with this number. Raises ConfigError."""
         run_number = int_argument("run", number)
         branch = next(
             (candidate for candidate in self.branches if candidate.number == run_number), None

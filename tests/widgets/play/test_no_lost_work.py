@@ -8,7 +8,7 @@ from helpers.mentions import Mentions
 from helpers.seeds import seeds
 from helpers.waiting import wait_until
 
-from raftcore import Cluster, ControlError, Scenario
+from raftcore import Cluster, ConfigError, ControlError, Scenario
 from raftcore.actions import Crash
 from widgets import Lab
 from widgets.play.branch import Branch
@@ -217,6 +217,76 @@ def test_many_undos_keep_every_run_with_a_write():
             write(lab, key)
             click(lab, "Undo")
         assert keys <= set().union(*keys_by_run(lab).values())
+
+
+@pytest.mark.parametrize("seed", seeds(6, weekly=60))
+def test_a_new_lab_on_the_same_cluster_keeps_every_run(seed: int):
+    random = Random(seed)
+    cluster = led_cluster()
+    lab = Lab(cluster, playing=False)
+    for step in range(12):
+        write(lab, f"key{step}")
+        kind = random.choice(["Undo", "Undo", "ForkRun", "SelectRun"])
+        click(lab, kind, run=random.choice(list(keys_by_run(lab))))
+        before = keys_by_run(lab)
+        assert len(before) == len(lab.runs)
+        selected_keys = keys_of(cluster)
+
+        lab = Lab(cluster, playing=False)
+        assert keys_by_run(lab) == before
+        assert lab.cluster is cluster
+        assert keys_of(cluster) == selected_keys
+    lab.close()
+
+
+def test_a_new_lab_on_a_run_that_was_left_keeps_the_others():
+    lab = Lab(led_cluster(), playing=False)
+    write(lab, "town")
+    click(lab, "Undo")
+    before = keys_by_run(lab)
+    left_run = lab.runs[0]
+    with Lab(left_run, playing=False) as new_lab:
+        assert new_lab.cluster is left_run
+        assert keys_by_run(new_lab) == before
+
+
+@pytest.mark.parametrize("undo_count", [1, 2])
+@pytest.mark.parametrize("compared", [False, True], ids=["alone", "in the right ring"])
+def test_selecting_the_run_that_undo_names_restores_the_writes(compared: bool, undo_count: int):
+    cluster = led_cluster()
+    with Lab(cluster, playing=False) as lab:
+        if compared:
+            click(lab, "ForkRun")
+        write(lab, "town", compared=compared)
+        write(lab, "zip", compared=compared)
+        if compared:  # The right run gets ahead of the moment shown.
+            shown_runs(lab)[1].cluster.run_for(ANSWER_MS)
+        end_ms = shown_runs(lab)[compared].cluster.now_ms
+        for _ in range(undo_count):
+            click(lab, "Undo")
+        assert lab._player.confirmation == Mentions("To restore it … run 1")
+
+        click(lab, "SelectRun", run=1)
+        view = lab._player.playhead.view
+        assert (view.at_ms, len(view.pending)) == (end_ms, 0)
+        assert keys_of(cluster) == {"city", "town", "zip"}
+
+
+@pytest.mark.parametrize("kind", ["Dismiss", "Undo", "StepBack"])
+def test_the_question_about_a_deletion_deletes_nothing_and_any_click_ends_it(kind: str):
+    with Lab(led_cluster(), playing=False) as lab:
+        click(lab, "ForkRun")
+        write(lab, "town")
+        click(lab, "AskToDelete", run=2)
+        assert lab._player.run_to_delete == 2
+        click(lab, kind)
+        assert lab._player.run_to_delete is None
+        assert "town" in keys_by_run(lab)[2]
+
+
+def test_a_lab_on_a_path_says_how_to_load_the_file():
+    with pytest.raises(ConfigError, match=r"Recording\.load"):
+        Lab("run.parquet")
 
 
 def test_the_tree_lists_each_run_before_its_forks_however_many_undos_made_it():

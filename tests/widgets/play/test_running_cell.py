@@ -26,6 +26,7 @@ ARGUMENTS = {
     "GoToEvent": [{"position": 3}],
     "CopyRun": [{"what": "code"}],
     "SelectRun": [{"run": 1}, {"run": 2}, {"run": 3}],
+    "AskToDelete": [{"run": 2}],
     "DeleteRun": [{"run": 2}, {"run": 3}],
     "OpenRecipe": [{"name": "Figure 8"}],
     "GoToStep": [{"index": 0, "play": False}],

@@ -96,6 +96,9 @@ class CommandBar {
     const target = this.through.value;
     const through = target === "leader" ? this.state.leader : target || null;
     this.send({ type: "SubmitText", client: this.client.value, text: this.field.value, through });
+    // Outside the field, the letters of the next command would be shortcuts, such as "z" for Undo.
+    this.field.focus({ preventScroll: true });
+    this.field.select();
   }
 
   /**

@@ -5,7 +5,6 @@ import {
   button,
   clockText,
   html,
-  icon,
   reconcile,
   setAttributes,
   setAvailability,
@@ -72,16 +71,13 @@ class ForkTree {
     const mark = html("span", { class: "rl-fork-mark", title: FORKS.difference });
     const lines = ["stem", "line", "now"].map((part) => html("i", { class: `rl-fork-${part}` }));
     const track = html("div", { class: "rl-fork-track" }, ...lines, mark);
-    const title = FORKS.remove;
-    const remove = button(
-      "",
-      {
-        "data-do": "delete-run",
-        title,
-        onclick: () => this.send({ type: "DeleteRun", run: number }),
+    const remove = button(FORKS.remove, {
+      "data-do": "delete-run",
+      onclick: () => {
+        this.menu.hidePopover();
+        this.send({ type: "AskToDelete", run: number });
       },
-      icon("close"),
-    );
+    });
     return html("div", {}, select, track, remove);
   }
 }

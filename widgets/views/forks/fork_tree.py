@@ -23,7 +23,7 @@ MAX_CAUSE_LENGTH = 90
 
 
 class ForkTree(View):
-    """Sends SelectRun, DeleteRun and GoToTime (play/commands.py)."""
+    """Sends SelectRun, AskToDelete and GoToTime (play/commands.py)."""
 
     _esm = read_assets("js/dist/fork_tree.js")
     _css = read_assets("views/forks/fork_tree.css")

@@ -4,5 +4,5 @@ export const FORKS = {
   goThere: "Go to the first difference between the two runs",
   about: "Show or delete a run",
   difference: "the first difference between the two runs",
-  remove: "Delete this run",
+  remove: "Delete…",
 };

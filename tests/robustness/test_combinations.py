@@ -25,7 +25,7 @@ pytestmark = [
     pytest.mark.filterwarnings("ignore:clients=2 is too few"),
 ]
 
-MAX_MIXES = 60
+MAX_MIXES = 120
 CANDIDATES = 100
 """Of this many mixes, only the one that adds the most pairs is run."""
 EXPORT_EVERY = 8

@@ -94,7 +94,7 @@ def _describe_grade(command: argparse.ArgumentParser) -> None:
     add(
         "--seed",
         type=int,
-        help="selects the project's runs, and does not affect exercises (the course's, or 1)",
+        help="selects the project's runs, and not the exercises' (the course's, or a private one)",
     )
     add("--cores", type=int, metavar="N", help="how many submissions to grade at once (all cores)")
     add("--no-replays", action="store_true", help="skip the replays of mistakes, which is faster")
@@ -178,7 +178,8 @@ def _course_from_options(args: argparse.Namespace) -> Course:
     check_assignment(assignment)
     is_class = args.submissions.is_dir() and not args.one
     students = students_in(args.submissions) if is_class else ()
-    return Course(students=students, assignments=(assignment,))
+    course = Course(students=students, assignments=(assignment,))
+    return course.with_private_seed(Path()) if args.seed is None else course
 
 
 def _settings(args: argparse.Namespace, course: Course) -> Settings:
@@ -188,7 +189,8 @@ def _settings(args: argparse.Namespace, course: Course) -> Settings:
         sys.stderr.write("Without isolation, submissions can reach your files and the points.\n")
     seed = course.seed if args.seed is None else args.seed
     replays = not (args.no_replays or args.one)
-    return Settings(seed, tuple(map(Path, course.modules)), sandbox, replays)
+    is_seed_private = course.is_seed_private and args.seed is None
+    return Settings(seed, tuple(map(Path, course.modules)), sandbox, replays, is_seed_private)
 
 
 def _grade_one(args: argparse.Namespace, course: Course, scratch: Path) -> int:

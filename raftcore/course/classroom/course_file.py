@@ -9,6 +9,7 @@ are those that the tasks give; weighted points are scaled to the assignment's `w
 import re
 import sys
 import tomllib
+import unicodedata
 from collections import Counter
 from collections.abc import Collection, Iterable
 from difflib import get_close_matches
@@ -22,11 +23,16 @@ import msgspec
 from msgspec import Meta, Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr
 from raftcore.course.challenges import CHALLENGES
+from raftcore.course.classroom.project_seed import private_seed
 from raftcore.course.classroom.roster_file import (
+    FOLDER_NAME,
+    FOLDER_NAME_ADVICE,
     GROUP_COLUMNS,
     NAME_COLUMNS,
     cell_text,
+    excused_from,
     other_ids,
     read_roster,
 )
@@ -38,6 +44,7 @@ from raftcore.course.classroom.tasks import (
     Task,
     max_points,
 )
+from raftcore.course.classroom.text_file import read_text
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.predictions import QUESTIONS
 from raftcore.course.project import PARTS
@@ -45,8 +52,7 @@ from raftcore.course.project.parts import weights_of
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.file_sizes import check_file_size
 
-FOLDER_NAME = re.compile(r"\w([\w .@+'-]{0,98}\w)?")
-"""Matches a valid id, group name or assignment name. Each of these becomes a folder's name."""
+CURLY_QUOTES = "\u2018\u2019\u201c\u201d\u201e"
 
 MAX_LISTED_CHOICES = 12
 """An error message lists up to this many valid names. Beyond that, it lists only similar ones."""
@@ -57,12 +63,14 @@ class Student(Struct, frozen=True, forbid_unknown_fields=True):
 
     id: the id at the learning platform, from which the student's questions are generated.
     other_ids: ids that Gradescope may use, if the roster is from another platform.
+    excused: the names of the assignments that the student need not do.
     """
 
     id: str
     name: str = ""
     group: str = ""
     other_ids: tuple[str, ...] = ()
+    excused: tuple[str, ...] = ()
 
 
 class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
@@ -121,10 +129,15 @@ class Override(Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A course file. `seed` selects the project's runs; `modules` and `roster` are paths."""
+    """A course file. `modules` and `roster` are paths.
+
+    `seed` selects the project's runs. `is_seed_private` says that it comes from `private_seed`, and
+    that each part of each assignment derives its own from it.
+    """
 
     title: str = "Raft"
     seed: int = 1
+    is_seed_private: bool = False
     modules: tuple[str, ...] = ()
     roster: str = ""
     students: tuple[Student, ...] = ()
@@ -134,6 +147,12 @@ class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     @property
     def max_total(self) -> float:
         return sum(assignment.weighted(assignment.max_points) for assignment in self.assignments)
+
+    def with_private_seed(self, folder: Path) -> "Course":
+        """The course with this folder's seed, if it has a project. Raises ConfigError, OSError."""
+        if not any(assignment.project for assignment in self.assignments):
+            return self
+        return replace(self, seed=private_seed(folder), is_seed_private=True)
 
     def only(self, name: str | None) -> "Course":
         """The course with only this assignment, or with all if it is None. Raises ConfigError."""
@@ -149,31 +168,73 @@ class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
 
 
 def load_course(path: Path) -> Course:
-    """Read and check the file, and run its modules. Raises ConfigError, FileError and OSError."""
+    """Read and check the file, and run its modules. Raises ConfigError, FileError and OSError.
+
+    If the course has a project and no seed, a private seed is kept in a file beside this one.
+    """
     check_file_size(path, "a course file")
     try:
-        course = _decode(tomllib.loads(path.read_text(encoding="utf-8-sig")))
+        content = _parse(read_text(path, "plain text in UTF-8"))
+        course = _decode(content)
         modules = tuple((path.parent / name).resolve() for name in course.modules)
         load_modules(modules)
         if course.roster:
-            roster = path.parent / course.roster
-            roster_students = [
-                Student(
-                    student_id,
-                    cell_text(row, NAME_COLUMNS),
-                    cell_text(row, GROUP_COLUMNS),
-                    other_ids(student_id, row),
-                )
-                for student_id, row in read_roster(roster)
-            ]
-            course = replace(
-                course, roster=str(roster), students=(*roster_students, *course.students)
-            )
+            course = _with_roster(course, path.parent / course.roster)
         _check_course(course)
         _check_overrides(course)
-    except (ConfigError, tomllib.TOMLDecodeError, UnicodeError) as error:
+        if "seed" not in content:
+            course = course.with_private_seed(path.parent)
+    except ConfigError as error:
         raise ConfigError(f"{path}: {error}") from None
     return replace(course, modules=tuple(map(str, modules)))
+
+
+def _with_roster(course: Course, roster: Path) -> Course:
+    assignment_names = [assignment.name for assignment in course.assignments]
+    students = [
+        Student(
+            student_id,
+            cell_text(row, NAME_COLUMNS),
+            cell_text(row, GROUP_COLUMNS),
+            other_ids(student_id, row),
+            excused_from(row, assignment_names),
+        )
+        for student_id, row in read_roster(roster)
+    ]
+    return replace(course, roster=str(roster), students=(*students, *course.students))
+
+
+def _parse(text: str) -> dict[str, Any]:
+    try:
+        # With a final line break, an error in the last line has a number too.
+        return tomllib.loads(f"{text}\n")
+    except RecursionError:
+        raise ConfigError("its lists are nested too deeply; remove the extra brackets") from None
+    except ValueError as error:
+        place = re.search(r"at line (\d+), column (\d+)", str(error))
+        if not place:
+            advice = "look for a quote or a [ that is not closed"
+            is_syntax_error = isinstance(error, tomllib.TOMLDecodeError)
+            raise ConfigError(f"{error}; {advice}" if is_syntax_error else str(error)) from None
+        line = text.split("\n")[int(place[1]) - 1]
+        advice = _syntax_advice(line, int(place[2]))
+        raise ConfigError(f"{error}: {short_repr(line.strip())}; {advice}") from None
+
+
+def _syntax_advice(line: str, column: int) -> str:
+    """What to write instead of a line that is not valid TOML. The first column is 1."""
+    character = line[column - 1 : column]
+    if any(quote in line for quote in CURLY_QUOTES):
+        return 'write straight quotes (") instead of curly ones, in an editor for plain text'
+    if not character.isprintable():
+        name = unicodedata.name(character, repr(character))
+        return f"delete the invisible character {name} in that column"
+    if "\\" in line:
+        return 'write a path with /, as in "lists/roster.csv"'
+    return (
+        "write each setting once, with text in quotes, numbers like 2.5, true or false in lower "
+        'case, and commas between the items of a list, as in exercises = ["01", "02"]'
+    )
 
 
 def _decode(content: dict[str, Any]) -> Course:
@@ -199,7 +260,7 @@ def _example_for(key_path: str) -> str:
             '["01"]. All other settings go above the first assignment.'
         )
     return (
-        'A course has title = "…", seed = 7, modules = ["ours.py"] and roster = "roster.csv", and '
+        'A course has title = "…", modules = ["ours.py"] and roster = "roster.csv", and '
         "below them an [[assignments]] table for each assignment."
     )
 
@@ -218,10 +279,7 @@ def _check_course(course: Course) -> None:
     ]
     for name in names:
         if not FOLDER_NAME.fullmatch(name):
-            raise ConfigError(
-                f"{name!r} can't be the name of a folder; use up to 100 letters and digits, "
-                "with spaces or . @ + ' - _ between them"
-            )
+            raise ConfigError(f"{name!r} can't be the name of a folder; {FOLDER_NAME_ADVICE}")
     if duplicate := _first_duplicate(name.casefold() for name in names):
         raise ConfigError(
             f"{duplicate!r} occurs twice; each student needs a unique id, and each group and "

@@ -16,8 +16,9 @@ from msgspec import Struct
 
 from raftcore.course.classroom.class_grading import GradingJob, Mark, NotGraded
 from raftcore.course.classroom.course_file import Assignment, Course, Override, Student
+from raftcore.course.classroom.csv_table import column_name
 from raftcore.course.classroom.homework import NO_DIGEST
-from raftcore.course.classroom.roster_file import UPLOAD_COLUMNS, read_roster
+from raftcore.course.classroom.roster_file import EXCUSED, UPLOAD_COLUMNS, read_roster
 from raftcore.course.classroom.tasks import PartTask, Task
 from raftcore.course.classroom.uploads import Collected
 from raftcore.course.grading.grade import CONSEQUENCES
@@ -109,8 +110,29 @@ class Gradebook(Struct, frozen=True):
         }
         return overrides.get(student.id) or overrides.get(assignment.author(student))
 
+    def is_excused(self, student: Student, *assignments: Assignment) -> bool:
+        """Whether the student is excused from all these assignments, or else from the whole course.
+
+        Points set by hand for the student replace an excuse, but those for the group do not.
+        """
+        overrides = (
+            override for override in self.course.overrides if override.student == student.id
+        )
+        excused = set(student.excused) - {override.assignment for override in overrides}
+        return excused >= {assignment.name for assignment in assignments or self.course.assignments}
+
+    def max_total(self, student: Student) -> float:
+        """The weighted points of the assignments from which the student is not excused."""
+        return sum(
+            assignment.weighted(assignment.max_points)
+            for assignment in self.course.assignments
+            if not self.is_excused(student, assignment)
+        )
+
     def weighted(self, assignment: Assignment, student: Student) -> float | None:
-        """The student's weighted points; None if a task is not graded."""
+        """The student's weighted points; 0 if excused, and None if a task is not graded."""
+        if self.is_excused(student, assignment):
+            return 0
         if override := self.override(assignment, student):
             return override.points
         author = assignment.author(student)
@@ -132,14 +154,14 @@ class Gradebook(Struct, frozen=True):
         names = (assignment.name for assignment in self.course.assignments)
         yield ["student", "name", *names, "total", "status"]
         for student in self.course.students:
-            total = number(self.total(student))
+            total = EXCUSED if self.is_excused(student) else number(self.total(student))
             yield [student.id, student.name, *self._points(student), total, self.status(student)]
 
     def upload_table(self) -> Iterator[list[str]]:
         """The rows of upload.csv: the roster's identifying columns, and the weighted points."""
         rows = dict(read_roster(Path(self.course.roster)))
         header = next(iter(rows.values()), {})
-        columns = [name for name in header if name.strip().casefold() in UPLOAD_COLUMNS]
+        columns = [name for name in header if column_name(name) in UPLOAD_COLUMNS]
         yield [*columns, *(assignment.name for assignment in self.course.assignments)]
         for student in self.course.students:
             if row := rows.get(student.id):
@@ -147,17 +169,22 @@ class Gradebook(Struct, frozen=True):
 
     def _points(self, student: Student) -> list[str]:
         return [
-            number(self.weighted(assignment, student)) for assignment in self.course.assignments
+            EXCUSED
+            if self.is_excused(student, assignment)
+            else number(self.weighted(assignment, student))
+            for assignment in self.course.assignments
         ]
 
     def status(self, student: Student) -> str:
-        """Which assignments are missing, late, not graded or set by hand; "" if none."""
+        """Which assignments are missing, late, excused, not graded or set by hand; "" if none."""
         remarks = []
         for assignment in self.course.assignments:
             submission = self.collected[assignment.name].submissions.get(assignment.author(student))
             if submission and submission.is_late:
                 remarks.append(f"{assignment.name}: late")
-            if override := self.override(assignment, student):
+            if self.is_excused(student, assignment):
+                remarks.append(f"{assignment.name}: excused")
+            elif override := self.override(assignment, student):
                 remarks.append(f"{assignment.name}: set by hand ({override.reason})")
             elif self.weighted(assignment, student) is None:
                 remarks.append(f"{assignment.name}: {NOT_GRADED}")
@@ -178,8 +205,8 @@ class Gradebook(Struct, frozen=True):
             total = self.total(student)
             yield [
                 student.id,
-                number(total),
-                number(self.course.max_total),
+                EXCUSED if self.is_excused(student) else number(total),
+                number(self.max_total(student)),
                 NOT_GRADED if total is None else self._first_difference(student),
                 *(cell for _, task, mark in self.marks_of(student) for cell in _cells(task, mark)),
             ]

@@ -46,6 +46,7 @@ def server_command(raft: SubmittedRaft, folder: Path, sandbox: Sandbox) -> list[
         _write(source_folder / name, text)
     if raft.main.endswith(".py"):
         interface = _copy_interface(folder / "raftcore")
+        _make_readable(folder)
         start_code = "from raftcore.course.submissions.project_runner import main; main()"
         return sandbox.interpreter(
             ["-c", start_code, source_folder / raft.main, "--greet"], [source_folder], [interface]
@@ -73,6 +74,12 @@ def _write(file: Path, text: bytes) -> Path:
     return file
 
 
+def _make_readable(folder: Path) -> None:
+    """Let a sandbox of another user read what is in the folder, which itself stays private."""
+    for path in folder.rglob("*"):
+        path.chmod(0o755)
+
+
 def _copy_interface(package: Path) -> Path:
     """Copy and precompile the node interface, which hundreds of server starts will import."""
     texts = {name: (LAB / f"{name}.py").read_bytes() for name in NODE_MODULES}
@@ -84,6 +91,7 @@ def _copy_interface(package: Path) -> Path:
 def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
     """Compile the sources to the file `program`. Return Go's error message, or "" on success."""
     root, library = _go_installation()
+    _make_readable(sources.parent)
     # Debian keeps parts of Go in /usr/share and links to them, so the sandbox needs those too.
     link_targets = [
         file.resolve() for file in (*root.iterdir(), *root.glob("pkg/*")) if file.is_symlink()
@@ -107,7 +115,7 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
             )
         except subprocess.TimeoutExpired:
             raise GraderError(f"while Go was compiling, {OUT_OF_TIME}") from None
-    program.chmod(0o700)
+    program.chmod(0o755)
     error_output = build.stderr.decode(errors="replace")
     if "signal: killed" in error_output:
         raise GraderError(f"while Go was compiling, {WAS_KILLED}")
@@ -127,7 +135,12 @@ def _go_installation() -> tuple[Path, Path]:
     environment = os.environ | GO_ENVIRONMENT | {"GOCACHE": str(library.absolute())}
     script = '"$0" build bufio encoding/json log math/rand sort && "$0" env GOROOT'
     build = subprocess.run(  # noqa: S603  only Go's own source
-        ["/bin/sh", "-c", script, go], cwd="/", env=environment, capture_output=True, check=False
+        ["/bin/sh", "-c", script, go],
+        cwd="/",
+        env=environment,
+        capture_output=True,
+        check=False,
+        umask=0o022,  # root's sandboxes read the cache as another user
     )
     if build.returncode:
         raise GraderError(f"Go does not work: {shortened(build.stderr.decode(errors='replace'))}")

@@ -48,6 +48,32 @@ could with bubblewrap's own first process. Linux refuses ptrace here because the
 capability that its children lack. That capability has no effect in a user namespace.
 """
 
+STAGE = "/sys"
+"""Where root mounts the files for a sandbox. It exists everywhere, and holds none of those files."""
+
+LEAVE_ROOT = f"""
+mount -n -t tmpfs -o mode=755 stage {STAGE} || exit
+number=0
+while [ "$1" != -- ]; do
+    if [ -d "$1" ]; then mkdir {STAGE}/$number; else : >{STAGE}/$number; fi
+    mount -n --rbind "$1" {STAGE}/$number || exit
+    number=$((number + 1))
+    shift
+done
+exec setpriv --reuid=65534 --regid=65534 --clear-groups "$@"
+"""
+"""A script that runs a command as `nobody`. Its arguments are some paths, `--`, and the command.
+
+Linux does not limit the number of root's processes, and lets them change devices like /dev/null.
+The paths may lie in folders that only root can enter, so the script first mounts them as STAGE/0,
+STAGE/1 and so on. It must run in a mount namespace of its own.
+"""
+
+AS_ROOT = (
+    "As root, the lab runs it as the user nobody. That needs the right to mount, and all users "
+    "must be allowed to read the files of Python and the lab. Otherwise grade as an ordinary user."
+)
+
 UNPROTECTED = (
     "Without it, a submission can read and change your files and those of other students, use "
     "the network, kill your programs, and fill the memory or the disk."
@@ -104,7 +130,7 @@ class Sandbox(Struct, frozen=True):
             advice = ON_MACOS
         else:
             problem = sandbox._problem() if sandbox.bwrap else "is not installed"
-            advice = ON_LINUX
+            advice = f"{ON_LINUX} {AS_ROOT}" if sandbox.bwrap and _is_root() else ON_LINUX
         if problem and not allow_unisolated:
             raise GraderError(
                 f"bubblewrap, which isolates submissions, {problem}. {UNPROTECTED} {advice} "
@@ -117,8 +143,9 @@ class Sandbox(Struct, frozen=True):
 
     def _problem(self) -> str:
         """Why Python does not run in the sandbox, or "". Many containers forbid namespaces."""
+        code = "import os, sys, msgspec; open(sys.argv[1]).close(); os.fork() and os.wait()"
         try:
-            trial_command = self.interpreter(["-c", "import os, msgspec; os.fork() and os.wait()"])
+            trial_command = self.interpreter(["-c", code, LAB / "__init__.py"], [LAB])
         except OSError as error:
             return f"needs a filter from libseccomp ({error})"
         trial = subprocess.run(  # noqa: S603  our own code
@@ -156,16 +183,24 @@ class Sandbox(Struct, frozen=True):
             return ["sh", "-c", limit, "sh", "env", *variables, *map(str, words)]
         limits = self.limits
         hidden_folders = _hidden_folders()
+        readable = [path.absolute() for path in readable]
+        own_paths = [path for path in (*_shown_paths(), *readable) if str(path) not in SYSTEM]
+        change_of_user, sources = _without_root(own_paths)
         return [
             # A shell opens the seccomp filter as descriptor 3, from which bubblewrap reads it.
             *("sh", "-c", 'exec "$@" 3<"$0"', f"/proc/{os.getpid()}/fd/{filter_descriptor()}"),
-            *("env", "-i", self.bwrap, *ISOLATION, "--seccomp", "3", "--dev", "/dev"),
+            *("env", "-i", *change_of_user),
+            *(self.bwrap, *ISOLATION, "--seccomp", "3", "--dev", "/dev"),
             *("--size", str(limits.disk_bytes), "--tmpfs", "/tmp", "--chdir", "/tmp"),  # noqa: S108
             # Mount the system's files, cover private folders with empty ones, and add the caller's
             # files. Everything but /tmp is read-only.
-            *(word for path in _shown_paths() for word in _mount_arguments(path)),
+            *(word for path in _shown_paths() for word in _mount_arguments(path, sources)),
             *(word for path in hidden_folders for word in ("--tmpfs", path)),
-            *(word for path in readable for word in ("--ro-bind", *[str(path.absolute())] * 2)),
+            *(
+                word
+                for path in readable
+                for word in ("--ro-bind", sources.get(path, str(path)), str(path))
+            ),
             *(word for path in (*hidden_folders, "/dev", "/") for word in ("--remount-ro", path)),
             # Inside the sandbox: drop the capabilities, set the limits, and run the program.
             *(*FIRST_PROCESS, "prlimit", "--core=0"),
@@ -239,11 +274,26 @@ def _is_within(path: Path, folders: Iterable[Path]) -> bool:
     return any(folder in path.parents for folder in folders)
 
 
-def _mount_arguments(path: Path) -> tuple[str, str, str]:
-    """The arguments that make bubblewrap expose a path.
+def _is_root() -> bool:
+    return os.geteuid() == 0
+
+
+def _without_root(paths: Sequence[Path]) -> tuple[list[str], dict[Path, str]]:
+    """The words that make a command give up root, and where it then finds these paths.
+
+    Both are empty for an ordinary user.
+    """
+    if not _is_root():
+        return [], {}
+    words = ["unshare", "--mount", "sh", "-c", LEAVE_ROOT, "sh", *map(str, paths), "--"]
+    return words, {path: f"{STAGE}/{number}" for number, path in enumerate(paths)}
+
+
+def _mount_arguments(path: Path, sources: Mapping[Path, str]) -> tuple[str, str, str]:
+    """The arguments that make bubblewrap expose a path. `sources` has those that were moved.
 
     Links stay links, or /lib would reveal what is hidden in /usr/lib.
     """
     if path.is_symlink():
         return "--symlink", str(path.resolve()), str(path)
-    return "--ro-bind", str(path), str(path)
+    return "--ro-bind", sources.get(path, str(path)), str(path)

@@ -7,7 +7,6 @@ import ast
 import json
 import re
 import warnings
-from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterable, Iterator
 from enum import IntEnum
 from os.path import commonpath
@@ -87,16 +86,23 @@ def read_submission(files: Iterable[Path]) -> list[SourceCell]:
         except OSError as error:
             problem = f"The file {name} can't be read: {error.strerror}"
             cells.append(SourceCell(file, name, "", error=problem))
+        except UnicodeError:
+            problem = f"The file {name} begins with null bytes, as in UTF-16; save it as UTF-8"
+            cells.append(SourceCell(file, name, "", error=problem))
+        except json.JSONDecodeError as error:
+            damage = f"is not a notebook, or is damaged in line {error.lineno} ({error.msg})"
+            problem = f"The file {name} {damage if error.doc else 'is empty'}"
+            cells.append(SourceCell(file, name, "", error=problem))
         except (ValueError, LookupError, TypeError, RecursionError):
             cells.append(SourceCell(file, name, "", error=f"The file {name} is not a notebook"))
     return cells
 
 
 def _cells_of(file: Path, name: str) -> Iterator[SourceCell]:
-    with file.open("rb") as binary_file:
-        is_utf16 = binary_file.read(2) in (BOM_UTF16_LE, BOM_UTF16_BE)  # as PowerShell writes files
     # Replace invalid bytes, since an é in a comment may have another encoding.
-    text = file.read_text(encoding="utf-16" if is_utf16 else "utf-8-sig", errors="replace")
+    text = file.read_text(encoding="utf-8-sig", errors="replace")
+    if "\0" in text[:10]:
+        raise UnicodeError
     if file.suffix == ".py":
         yield SourceCell(file, name, text)
         return

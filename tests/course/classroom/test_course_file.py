@@ -64,3 +64,23 @@ def test_moodles_participants_are_a_roster(tmp_path: Path, separator: str) -> No
     course = f'roster = "a.csv"\n{ONE}'
     write_files(tmp_path, {"a.csv": table.replace(",", separator), "course.toml": course})
     assert load_course(Path("course.toml")).students == (Student("z@x.org", "Zoë Roy", "Red"),)
+
+
+@pytest.mark.parametrize(
+    "contents, message",
+    [
+        (f"\ntitle = “Raft”\n{ONE}".encode(), "line 2.*straight quotes"),
+        (f'\ntitle\xa0= "Raft"\n{ONE}'.encode(), "line 2.*NO-BREAK SPACE"),
+        (f'roster = "C:\\Users\\a.csv"\n{ONE}'.encode(), "line 1.*with /"),
+        (f"title = Raft\n{ONE}".encode(), "line 1.*title = Raft.*quotes"),
+        (f'\ntitle = "Zoë"\n{ONE}'.encode("cp1252"), "line 2 .*UTF-8"),
+        (ONE.encode("utf-16"), "line 1 .*UTF-8"),
+        (b"x = " + b"[" * 5000 + b"]" * 5000, "nested"),
+        (b"seed = " + b"1" * 5000, "digits"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_a_file_that_is_not_toml_is_refused_with_the_cause(contents: bytes, message: str) -> None:
+    Path("course.toml").write_bytes(contents)
+    with pytest.raises(ConfigError, match=message):
+        load_course(Path("course.toml"))

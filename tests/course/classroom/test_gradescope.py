@@ -7,7 +7,8 @@ from helpers.classes import write_files
 from helpers.example_class import RIGHT, zipped
 
 from raftcore.cli.main import main
-from raftcore.course.classroom.course_file import FOLDER_NAME, Assignment, Student, load_course
+from raftcore.course.classroom.course_file import Assignment, Student, load_course
+from raftcore.course.classroom.roster_file import FOLDER_NAME
 from raftcore.course.classroom.uploads import collect, students_in
 
 METADATA = """---

@@ -6,6 +6,7 @@ from itertools import count
 from pathlib import Path
 
 import pytest
+from helpers import classes
 
 from raftcore import FIGURE_2, Cluster
 from raftcore.course.predictions import Prediction, saved_answers, score
@@ -105,3 +106,17 @@ def test_a_question_that_is_unknown_is_not_counted_as_right(tmp_path: Path) -> N
     (judged,) = score(path).answers
     assert not judged.is_right
     assert "there is no question" in judged.problem
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_answers_that_an_editor_saved_again_keep_their_points(encoding: str, tmp_path: Path):
+    file = classes.answer(tmp_path, "ada")
+    file.write_text(file.read_text(encoding="utf-8"), encoding=encoding, newline="\r\n")
+    assert score(file).right == 1
+
+
+def test_damage_is_reported_with_its_line(tmp_path: Path):
+    file = classes.answer(tmp_path, "ada")
+    file.write_bytes(file.read_bytes().replace(b"\n", b"\n<<<<<<< HEAD\n", 1))
+    with pytest.raises(FileError, match="line 2"):
+        score(file)

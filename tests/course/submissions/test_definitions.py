@@ -194,7 +194,7 @@ def test_a_cell_that_became_markdown_still_counts(tmp_path: Path) -> None:
     assert find_function(read_submission([notebook]), EXERCISE)(1, 2) == 7
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "latin-1"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "latin-1"])
 def test_a_file_may_have_the_encoding_of_another_system(encoding: str, tmp_path: Path) -> None:
     (tmp_path / "01.py").write_bytes(
         "# été\r\ngrade?\r\ndef answer_request_vote(me, ask):\r\n    return 7\r\n".encode(encoding)
@@ -237,6 +237,24 @@ def test_a_submission_without_a_usable_function_says_why(
     with pytest.raises(NotFound) as raised:
         call(tmp_path, *cells)
     assert str(raised.value).endswith(message)
+
+
+@pytest.mark.parametrize(
+    "name, contents, message",
+    [
+        ("01.py", FUNCTION.encode("utf-16"), "01.py .*save it as UTF-8"),
+        ("01.ipynb", '{"cells": []}'.encode("utf-16"), "01.ipynb .*save it as UTF-8"),
+        ("01.ipynb", b'{\n<<<<<<< HEAD\n"cells": []}', "01.ipynb .*line 2"),
+        ("01.ipynb", b"", "01.ipynb is empty"),
+    ],
+    ids=["Python in UTF-16", "notebook in UTF-16", "merge conflict", "empty"],
+)
+def test_an_unreadable_file_is_named_with_the_cause(
+    name: str, contents: bytes, message: str, tmp_path: Path
+) -> None:
+    (tmp_path / name).write_bytes(contents)
+    with pytest.raises(NotFound, match=message):
+        find_function(read_submission([tmp_path / name]), EXERCISE)
 
 
 def test_a_file_that_is_no_notebook_is_named(tmp_path: Path) -> None:

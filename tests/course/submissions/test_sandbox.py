@@ -1,6 +1,5 @@
 """The claims of the guide's section "Running untrusted submissions". All loads are counted."""
 
-import os
 import platform
 import socket
 import subprocess
@@ -45,6 +44,7 @@ def test_packages_and_the_current_folder_are_hidden_within_a_library_folder(tmp_
     for file in files:
         file.parent.mkdir(parents=True, exist_ok=True)
         file.touch()
+    tmp_path.chmod(0o755)  # like a real library folder
     shown = [*module._shown_paths(), tmp_path]
     monkeypatch.setattr(module, "_shown_paths", lambda: shown)
     monkeypatch.chdir(tmp_path / "class")
@@ -185,9 +185,24 @@ def test_the_disk_is_limited():
     assert "No space left" in run(code, disk_bytes=1 << 20).stderr
 
 
-def test_the_number_of_processes_is_limited_unless_root_grades():
+def test_the_number_of_processes_is_limited():
     done = run("for _ in range(12): os.fork() or os._exit(0)", processes=8)
-    assert ("BlockingIOError" in done.stderr) == (os.getuid() != 0)
+    assert "BlockingIOError" in done.stderr
+
+
+def test_it_is_not_root_and_still_reads_its_files_in_a_private_folder(tmp_path):
+    tmp_path.chmod(0o700)
+    (file := tmp_path / "it's $mine.py").write_text("mine")
+    file.chmod(0o644)
+    code = f"print(open({str(file)!r}).read(), flush=True); input()"
+    command = real_sandbox().interpreter(["-c", code], [file])
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdout
+        assert process.stdout.readline() == b"mine\n"
+        sandbox = psutil.Process(process.pid)
+        for member in (sandbox, *sandbox.children(recursive=True)):
+            assert 0 not in (*member.uids(), *member.gids())
+        process.communicate(b"\n")
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the forbidden bubblewrap is a shell script")
@@ -197,8 +212,18 @@ def test_without_a_working_bubblewrap_grading_needs_a_flag(problem, tmp_path, mo
     bwrap.write_text("#!/bin/sh\necho No permissions >&2; exit 1")
     bwrap.chmod(0o700)
     monkeypatch.setattr("platform.system", lambda: "Linux")
+    monkeypatch.setattr(module, "_is_root", lambda: False)  # only its owner can run the script
     monkeypatch.setattr("shutil.which", lambda _: str(bwrap) if "No" in problem else None)
     with pytest.raises(GraderError, match=f"{problem}.*your files.*apt install.*--no-isolation"):
+        Sandbox.find()
+    assert Sandbox.find(allow_unisolated=True) == Sandbox(None)
+
+
+def test_root_is_refused_if_the_sandbox_would_keep_its_powers(monkeypatch):
+    real_sandbox()
+    monkeypatch.setattr(module, "_is_root", lambda: True)
+    monkeypatch.setattr(module, "LEAVE_ROOT", "exit 1")
+    with pytest.raises(GraderError, match=r"As root.*ordinary user"):
         Sandbox.find()
     assert Sandbox.find(allow_unisolated=True) == Sandbox(None)
 

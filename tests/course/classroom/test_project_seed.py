@@ -1,0 +1,93 @@
+"""The project's runs are private, differ between assignments, and stay the same."""
+
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from helpers.classes import write_files
+
+from raftcore.cli.main import main
+from raftcore.course.classroom import class_grading, tasks
+from raftcore.course.classroom.course_file import load_course
+from raftcore.course.project import no_points
+from raftcore.course.submissions.outcome import Outcome
+from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.vocabulary.errors import ConfigError
+
+COURSE = """students = [{ id = "ada" }]
+[[assignments]]
+name = "first"
+project = ["elections"]
+[[assignments]]
+name = "final"
+project = ["elections", "replication"]
+"""
+SEED_FILE = Path("project-seed.txt")
+
+
+@pytest.fixture
+def seeds_of(monkeypatch: pytest.MonkeyPatch):
+    """A function that runs `grade` with some options, and returns the seed of each part."""
+    seeds = []
+
+    def grade_part(_files, part, seed, *_arguments, **_options):
+        seeds.append(seed)
+        return Outcome(no_points(part, "Not run."))
+
+    def grade(options: str) -> list[int]:
+        seeds.clear()
+        write_files(Path("class"), {"ada/raft.py": ""})
+        assert main(["grade", "class", *options.split()]) == 0
+        return seeds.copy()
+
+    monkeypatch.setattr(tasks, "grade_project_part", grade_part)
+    monkeypatch.setattr(class_grading, "LocalProcesses", lambda _cores: ThreadPoolExecutor(1))
+    monkeypatch.setattr(Sandbox, "find", lambda **_options: Sandbox(None))
+    return grade
+
+
+def test_each_assignment_has_its_own_seeds_which_the_totals_use_too(seeds_of) -> None:
+    Path("course.toml").write_text(COURSE)
+    first = seeds_of("--course course.toml --assignment first")
+    final = seeds_of("--course course.toml --assignment final")
+    assert len({0, 1, *first, *final}) == 5
+    assert seeds_of("--course course.toml") == first + final
+
+
+@pytest.mark.parametrize("options", ["--course course.toml", "--project elections replication"])
+def test_the_seeds_stay_the_same_and_another_teacher_has_others(
+    options: str, seeds_of, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    write_files(tmp_path, {"course.toml": COURSE, "other/course.toml": COURSE})
+    seeds = seeds_of(options)
+    assert len(set(seeds)) == len(seeds) > 1
+    assert seeds_of(f"{options} --output again") == seeds
+    monkeypatch.chdir("other")
+    assert set(seeds_of(options)).isdisjoint(seeds)
+
+
+def test_a_seed_that_the_teacher_gives_is_used_as_it_is(seeds_of) -> None:
+    Path("course.toml").write_text(f"seed = 4711\n{COURSE}")
+    assert seeds_of("--course course.toml") == [4711] * 3
+    assert seeds_of("--project elections --seed 0") == [0]
+    assert not SEED_FILE.exists()
+    Path("course.toml").write_text(COURSE)
+    assert seeds_of("--course course.toml --seed 1") == [1] * 3
+
+
+def test_the_teacher_is_told_of_a_new_seed_and_the_handout_lacks_it(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    Path("course.toml").write_text(COURSE)
+    assert main(["handout", "course.toml"]) == 0
+    assert SEED_FILE.name in capsys.readouterr().err
+    secret = SEED_FILE.read_bytes().strip()
+    files = [file for file in Path("handout").rglob("*") if file.is_file()]
+    assert files
+    assert not [file for file in files if secret in file.read_bytes()]
+
+
+def test_a_damaged_seed_is_not_replaced() -> None:
+    write_files(Path(), {"course.toml": COURSE, SEED_FILE.name: ""})
+    with pytest.raises(ConfigError, match=r"project-seed\.txt.*restore"):
+        load_course(Path("course.toml"))

@@ -56,6 +56,7 @@ class Grader:
         self._cache_folder = cache_folder
         self._cores = cores
         self._common_inputs = (
+            settings.seed,
             settings.replays,
             bool(settings.sandbox.bwrap),  # whether submissions run in a bubblewrap sandbox
             _digests({str(module): module for module in settings.modules}),
@@ -89,8 +90,7 @@ class Grader:
 
     def _key(self, job: GradingJob) -> str:
         """A key that changes whenever anything that the outcome depends on changes."""
-        seed = self._settings.for_task(job.assignment, job.task).seed
-        inputs = (self._common_inputs, seed, job.student, job.task, _digests(job.files))
+        inputs = (self._common_inputs, job.student, job.task, _digests(job.files))
         return sha256(repr(inputs).encode()).hexdigest()
 
 
@@ -137,7 +137,6 @@ def _grade_and_cache(
 ) -> Outcome:
     """Grade, and save the outcome at once, so that an interrupt loses no finished work."""
     load_modules(settings.modules)
-    settings = settings.for_task(job.assignment, job.task)
     with TemporaryDirectory(dir=scratch) as folder:
         outcome = job.task.grade(job.student, _copy_files(job.files, Path(folder)), settings)
     check_criteria(job.task, outcome)

@@ -32,6 +32,8 @@ def private_seed(folder: Path) -> int:
 def _create(path: Path) -> None:
     try:
         descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    except FileExistsError:
+        return  # another command has just created it
     except OSError as error:
         raise ConfigError(
             f"the project's private seed can't be saved in {path} ({error.strerror}); "

@@ -8,11 +8,9 @@ from pathlib import Path
 from typing import TypeAlias
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from raftcore.course import project
 from raftcore.course.classroom import homework
-from raftcore.course.classroom.project_seed import derived_seed
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import no_points
 from raftcore.course.grading.report import Grade
@@ -29,14 +27,6 @@ class Settings(Struct, frozen=True):
     modules: tuple[Path, ...]
     sandbox: Sandbox
     replays: bool
-    is_seed_private: bool = False
-
-    def for_task(self, assignment: str, task: "Task") -> "Settings":
-        """The settings for one task. Their seed may be shown in a replay."""
-        if self.is_seed_private and isinstance(task, PartTask):
-            seed = derived_seed(self.seed, assignment, task.name)
-            return replace(self, seed=seed, is_seed_private=False)
-        return self
 
 
 class ExerciseTask(Struct, frozen=True):

@@ -49,7 +49,7 @@ capability that its children lack. That capability has no effect in a user names
 """
 
 STAGE = "/sys"
-"""Where root mounts the files for a sandbox. It exists everywhere, and holds none of those files."""
+"""Where root mounts the files for a sandbox. Linux always has it, and it holds none of them."""
 
 LEAVE_ROOT = f"""
 mount -n -t tmpfs -o mode=755 stage {STAGE} || exit

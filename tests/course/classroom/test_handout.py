@@ -22,7 +22,9 @@ from raftcore.course.student_seed import student_seed
 from tools.dist import build
 from tools.fingerprints import RAFTS
 
-HANDOUT = ["handout", str(ROOT / "docs/teach/example/course.toml")]
+HANDOUT = ["handout", "example/course.toml"]
+EXAMPLE = ROOT / "docs/teach/example"
+"""The tests copy this folder, since a command writes the project's seed into it."""
 
 
 def test_the_homework_in_the_labs_is_one_of_a_handout() -> None:
@@ -72,6 +74,7 @@ def test_a_download_gives_a_working_lab_without_solutions_or_teachers_documents(
     teacher = next(Path("teacher").rglob("raftcore")).parent
     (teacher / "private.py").touch()
     (next(teacher.rglob("docs/teach")) / "exam.md").write_text("For teachers: the answers")
+    shutil.copytree(EXAMPLE, teacher / "example")
     command = [sys.executable, "-m", "raftcore"]
     subprocess.check_call([*command, *HANDOUT, "--assignment", "rules"], cwd=teacher)
 
@@ -94,6 +97,7 @@ def test_a_download_gives_a_working_lab_without_solutions_or_teachers_documents(
 def test_the_handout_has_what_is_assigned_and_nothing_private(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
+    shutil.copytree(EXAMPLE, "example")
     assert main(HANDOUT) == 0
     Path("handout/raft-lab.zip").unlink()
     files = {file for file in Path("handout").rglob("*") if file.is_file()}
@@ -107,7 +111,8 @@ def test_the_handout_has_what_is_assigned_and_nothing_private(
         ),
     }
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
-    assert not any(private in texts for private in ("4711", "Lovelace", "Liskov"))
+    seed = Path("example/project-seed.txt").read_text(encoding="utf-8").strip()
+    assert not any(private in texts for private in (seed, "Lovelace", "Liskov"))
 
     start, *_, challenge, save = code_cells(str(tmp_path / "handout/homework-1/homework.ipynb"))
     names_after(f"{start.replace('your-id', 'ada')}\n{challenge}\n{save}\nlab = lab_2")

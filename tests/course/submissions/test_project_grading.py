@@ -189,7 +189,10 @@ def test_an_endless_loop_in_go_gets_no_points(tmp_path, monkeypatch, is_isolated
 
 @pytest.mark.parametrize("name, starts", [("raft.py", 0), ("raft.py", 5), ("raft.go", 0)])
 @needs_go
-def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path, name, starts):
+def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path, name, starts, monkeypatch):
+    real_sandbox()
+    # Only its owner can run this bubblewrap.
+    monkeypatch.setattr("raftcore.course.submissions.sandbox._is_root", lambda: False)
     bwrap, count = tmp_path / "bwrap", tmp_path / "count"
     works = f"echo >>{count}; [ $(wc -l <{count}) -le {starts} ]"
     bwrap.write_text(f'#!/bin/sh\n{works} && exec {real_sandbox().bwrap} "$@"')

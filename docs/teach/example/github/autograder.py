@@ -10,7 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-WORK = ["--exercise", "01"]  # or ["--project", "elections", "replication"]
+WORK = ["--exercise", "01"]  # or ["--project", "elections", "replication", "--seed", "0"]
 
 PYTHON = [sys.executable, "-P"]
 """Without -P, Python would import the student's modules in place of the grader's."""

@@ -59,8 +59,8 @@ def save_together(
 
     Args:
         folder: Where to write. It is created if necessary.
-        files: Relative paths and contents. A subfolder in these paths is replaced as a whole.
-        obsolete: Names of other files and subfolders to remove, if they exist.
+        files: Relative paths and contents. Other files in their subfolders stay.
+        obsolete: Relative paths of other files to remove, if they exist.
         mode: The permissions of files that did not exist before.
 
     Raises:
@@ -77,16 +77,24 @@ def save_together(
         for name, contents in files:
             with _errors_with_advice(folder / name):
                 _write_new(new_folder / name, contents, mode)
-            names.append(Path(name).parts[0])
+            names.append(_first_new_part(folder, name))
         with Uninterrupted():
             _exchange(folder, dict.fromkeys(names), new_folder, old_folder)
             sync_directory(folder)
             shutil.rmtree(old_folder, ignore_errors=True)
     finally:
         shutil.rmtree(new_folder, ignore_errors=True)
-        for empty_folder in (old_folder, scratch):
+        for empty_folder in (*sorted(old_folder.rglob("*"), reverse=True), old_folder, scratch):
             with suppress(OSError):  # an old file that could not be moved back stays there
                 empty_folder.rmdir()
+
+
+def _first_new_part(folder: Path, name: str) -> str:
+    """The outermost subfolder in this path that is new or a link, or else the whole path."""
+    for parent in reversed(Path(name).parents[:-1]):
+        if (folder / parent).is_symlink() or not (folder / parent).exists():
+            return str(parent)
+    return name
 
 
 def _write_new(path: Path, contents: bytes, mode: int) -> None:
@@ -110,6 +118,7 @@ def _exchange(folder: Path, names: Iterable[str], new_folder: Path, old_folder: 
                 elif target.is_symlink():
                     raise FileExistsError(EEXIST, "A symbolic link is in the way")
                 _copy_permissions(target, new_folder / name)
+                (old_folder / name).parent.mkdir(parents=True, exist_ok=True)
                 moves = [(target, old_folder / name), (new_folder / name, target)]
                 for source, destination in moves:
                     if source.exists():

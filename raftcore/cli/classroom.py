@@ -11,6 +11,8 @@ from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from msgspec.structs import replace
+
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.printable import printable
 from raftcore._support.progress_line import ProgressLine
@@ -27,12 +29,20 @@ from raftcore.course.classroom.course_file import (
 from raftcore.course.classroom.formats import FORMATS, joined
 from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
 from raftcore.course.classroom.handout import notebook_bytes, write_handout
+from raftcore.course.classroom.places import Places, find_places
+from raftcore.course.classroom.published import (
+    changed_points,
+    default_folder,
+    earlier_results,
+    earlier_seeds,
+)
 from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
-from raftcore.course.classroom.tasks import Settings
+from raftcore.course.classroom.tasks import PartTask, Settings
+from raftcore.course.classroom.teacher_notes import teacher_notes
 from raftcore.course.classroom.uploads import (
+    CACHE,
     check_layout,
     collect,
-    places_of,
     read_uploads,
     students_in,
     upload_at,
@@ -115,7 +125,7 @@ def _describe_assignment(command: argparse.ArgumentParser) -> None:
     add = command.add_argument
     add("notebook", type=Path, help="the notebook of an exercise, or of a part of the project")
     add("--for", dest="system", choices=NOTEBOOKS, required=True, help="the system that grades it")
-    add("--output", type=Path, required=True, metavar="NOTEBOOK", help="the notebook to write")
+    add("--output", type=Path, required=True, metavar="NOTEBOOK", help="a new notebook")
 
 
 def handout(args: argparse.Namespace) -> int:
@@ -128,7 +138,7 @@ def handout(args: argparse.Namespace) -> int:
 def write_assignment(args: argparse.Namespace) -> int:
     """Write the teacher's notebook. Returns 2 if the given one can't be graded.
 
-    Raises FileError and OSError.
+    Raises ConfigError, FileError and OSError.
     """
     check_file_size(args.notebook, "a notebook", b'"cells"')
     try:
@@ -137,6 +147,10 @@ def write_assignment(args: argparse.Namespace) -> int:
     except (OSError, ValueError, LookupError, ConfigError) as error:
         sys.stderr.write(f"{args.notebook}: {error}\n")
         return 2
+    if args.output.is_file() and args.output.read_bytes() != contents:
+        raise ConfigError(
+            f"{args.output} already exists; remove it, or name another file with --output"
+        )
     args.output.parent.mkdir(parents=True, exist_ok=True)
     save_atomically(args.output, lambda file: file.write_bytes(contents))
     return 0
@@ -223,14 +237,59 @@ def _grade_one(args: argparse.Namespace, course: Course, scratch: Path) -> int:
 
 def _grade_class(args: argparse.Namespace, full_course: Course, scratch: Path) -> int:
     book = Gradebook(full_course.only(args.assignment))
-    jobs = _find_jobs(book, _submission_places(args.submissions, full_course), scratch)
+    jobs = _find_jobs(book, find_places(args.submissions, full_course), scratch)
     if not args.course:
         [assignment] = full_course.assignments
         check_layout(book.collected[assignment.name], assignment)
     settings = _settings(args, book.course)
     name = args.assignment if args.course else full_course.assignments[0].name
-    output = args.output or Path(f"grades-{name}" if name else "grades")
-    grader = Grader(settings, make_cache(output), args.cores)
+    output = args.output or default_folder(name)
+    cache = make_cache(output)
+    earlier_folders = {
+        assignment.name: earlier_results(
+            assignment, output, args.submissions, is_whole_course=name is None
+        )
+        for assignment in book.course.assignments
+    }
+    jobs = _with_seeds(jobs, book, settings.seed, earlier_folders if args.seed is None else {})
+    other_caches = [folder / CACHE for folders in earlier_folders.values() for folder in folders]
+    grader = Grader(settings, cache, args.cores, list(dict.fromkeys(other_caches)))
+    _enter_marks(book, grader, jobs)
+    for assignment in book.course.assignments:
+        book.notes[:0] = changed_points(book, assignment, earlier_folders[assignment.name])
+    ungraded_ids = [student.id for student in full_course.students if book.total(student) is None]
+    if ungraded_ids:
+        book.notes.append(f"These are {NOT_GRADED}, and have no total: {', '.join(ungraded_ids)}.")
+    copies = write_results(book, output)
+    notes = [*teacher_notes(book), *(f"Your edited file is kept as {copy}." for copy in copies)]
+    sys.stderr.writelines(f"{printable(note)}\n" for note in notes)
+    sys.stdout.write(
+        f"Tasks handed in: {len(jobs)}, of which {grader.reused} were already graded. Results: "
+        f"{output / TEACHER_PAGE}\n"
+    )
+    return 1 if ungraded_ids else 0
+
+
+def _with_seeds(
+    jobs: list[GradingJob], book: Gradebook, seed: int, earlier_folders: dict[str, list[Path]]
+) -> list[GradingJob]:
+    """Give each part of the project the seed of its earlier results, or else `seed`."""
+    old_seeds = {name: earlier_seeds(folders) for name, folders in earlier_folders.items()}
+    seeded_jobs = []
+    for job in jobs:
+        key = f"{job.assignment}: {job.task.title}"
+        if isinstance(job.task, PartTask) and key not in book.seeds:
+            book.seeds[key] = old_seeds.get(job.assignment, {}).get(key, seed)
+            if book.seeds[key] != seed:
+                book.notes.append(
+                    f"{key} keeps the seed of its earlier results. To use your new one, grade "
+                    f"this assignment with --seed {seed}."
+                )
+        seeded_jobs.append(replace(job, seed=book.seeds.get(key)))
+    return seeded_jobs
+
+
+def _enter_marks(book: Gradebook, grader: Grader, jobs: list[GradingJob]) -> None:
     progress = ProgressLine(sys.stderr)
     with closing(grader.grade(jobs)) as marks:
         for graded_count, (job, raw_mark) in enumerate(marks, start=1):
@@ -242,52 +301,30 @@ def _grade_class(args: argparse.Namespace, full_course: Course, scratch: Path) -
             sys.stdout.flush()
             progress(f"{graded_count} of {len(jobs)} graded")
     progress.clear()
-    ungraded_ids = [student.id for student in full_course.students if book.total(student) is None]
-    if ungraded_ids:
-        book.notes.append(f"These are {NOT_GRADED}, and have no total: {', '.join(ungraded_ids)}.")
-    book.notes.sort()  # tasks finish in any order
-    write_results(book, output)
-    sys.stderr.writelines(f"{printable(note)}\n" for note in book.notes)
-    sys.stdout.write(
-        f"Tasks handed in: {len(jobs)}, of which {grader.reused} were already graded. Results: "
-        f"{output / TEACHER_PAGE}\n"
-    )
-    return 1 if ungraded_ids else 0
 
 
-def _submission_places(submissions: Path, course: Course) -> dict[str, list[Path]]:
-    """The folders and archives in which to look for each assignment's submissions.
-
-    Each assignment uses the folders and archives in `submissions` that are named after it. If no
-    assignment has any, all assignments use `submissions` itself.
-    """
-    if not submissions.is_dir() or not students_in(submissions):
-        raise ConfigError(
-            f"{submissions} is not a folder of submissions; it needs one folder or file per student"
-        )
-    if not course.students:
-        raise ConfigError('the course has no students; add roster = "roster.csv"')
-    places_by_assignment = {
-        assignment.name: places_of(assignment, submissions) for assignment in course.assignments
-    }
-    ids = {student.id for student in course.students}
-    # If a student's id equals an assignment's name, a folder of that name may be the student's.
-    is_divided = any(places and name not in ids for name, places in places_by_assignment.items())
-    if is_divided:
-        return places_by_assignment
-    return {name: [submissions] for name in places_by_assignment}
-
-
-def _find_jobs(book: Gradebook, places: dict[str, list[Path]], scratch: Path) -> list[GradingJob]:
+def _find_jobs(book: Gradebook, places: Places, scratch: Path) -> list[GradingJob]:
     """List the grading jobs. Authors without a usable submission get their marks at once."""
     jobs = list[GradingJob]()
     students = book.course.students
+    if places.strays:
+        book.notes.append(
+            f"Not graded, since no assignment has this name: {', '.join(places.strays)}. "
+            "Save a download as ASSIGNMENT.zip, and one student's work in ASSIGNMENT/ID."
+        )
     for assignment in book.course.assignments:
         folders = [
             place if place.is_dir() else _unpack_download(place, scratch)
-            for place in places[assignment.name]
+            for place in places.classes[assignment.name]
         ]
-        collection = collect(folders, students, assignment, scratch)
+        collection = collect(
+            folders,
+            students,
+            assignment,
+            scratch,
+            places.classes.keys(),
+            places.students[assignment.name],
+        )
         book.collected[assignment.name] = collection
         book.notes.extend(f"{assignment.name}: {note}" for note in collection.notes)
         for author in dict.fromkeys(map(assignment.author, students)):

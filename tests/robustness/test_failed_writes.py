@@ -70,10 +70,10 @@ REPLACE_FILES: dict[str, Writer] = {
     "story": write_story,
     "answers": lambda folder: answer(folder, "ada"),
     "campaign": save_campaign_part,
-    "assignment": write_assignment,
     "grades": lambda folder: command(*GRADE, "--output", folder),
 }
 ADD_FILES: dict[str, Writer] = {
+    "assignment": write_assignment,
     "handout": lambda folder: command("handout", "course.toml", "--output", folder / "handout"),
     "live cluster": create_live_cluster,
 }

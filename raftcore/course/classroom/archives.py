@@ -6,10 +6,13 @@ from collections.abc import Iterable
 from io import BytesIO
 from pathlib import Path
 from tempfile import mkdtemp
-from zipfile import ZIP_DEFLATED, ZIP_STORED, ZipFile
+from zipfile import ZIP_DEFLATED, ZIP_STORED, ZipFile, ZipInfo
 
 ARCHIVES = (".zip", ".tar", ".gz", ".tgz", ".7z", ".rar", ".bz2", ".xz")
 """The suffixes of archives. The last four can't be unpacked; they are listed so we can say so."""
+
+UTF_8_FLAG = 0x800
+"""The bit by which a member of a ZIP file declares that its name is in UTF-8."""
 
 MAX_DEPTH = 30
 """The maximum number of components in the path of an archive's member."""
@@ -50,8 +53,7 @@ class Unpacker:
             if any(member.compress_type not in (ZIP_STORED, ZIP_DEFLATED) for member in members):
                 raise UnreadableArchive("it has an unusual kind of compression")
             for member in members:
-                if member.create_system == 0:  # Windows, whose PowerShell writes backslashes
-                    member.filename = member.filename.replace("\\", "/")
+                member.filename = _name_of(member)
             self._check_members((member.filename, member.file_size) for member in members)
             zip_file.extractall(folder, members)  # noqa: S202  zipfile makes no links
 
@@ -84,6 +86,16 @@ class Unpacker:
             self._files_left -= 1
             if min(self._bytes_left, self._files_left) < 0:
                 raise UnreadableArchive(self._too_large)
+
+
+def _name_of(member: ZipInfo) -> str:
+    """A member's name, as the system that packed it writes names."""
+    if member.create_system == 0:  # Windows, whose PowerShell writes backslashes
+        return member.filename.replace("\\", "/")
+    if member.flag_bits & UTF_8_FLAG:
+        return member.filename
+    # macOS and Linux write UTF-8 even without the flag, which zipfile reads as code page 437.
+    return member.orig_filename.encode("cp437").decode(errors="backslashreplace")
 
 
 def zip_bytes(members: Iterable[tuple[str, bytes]]) -> bytes:

@@ -6,7 +6,7 @@ submission behaves. An exception or a dead worker is a failure of the grader: th
 """
 
 import shutil
-from collections.abc import Generator, Iterable
+from collections.abc import Generator, Iterable, Sequence
 from concurrent.futures import Future, as_completed
 from functools import cache
 from hashlib import file_digest, sha256
@@ -16,10 +16,11 @@ from typing import TypeAlias
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore.course.classroom.course_file import load_modules
-from raftcore.course.classroom.tasks import Settings, Task
+from raftcore.course.classroom.tasks import PartTask, Settings, Task
 from raftcore.course.classroom.uploads import Files
 from raftcore.course.submissions.outcome import GraderError, Outcome, short_message
 from raftcore.vocabulary.errors import UNREADABLE
@@ -39,24 +40,37 @@ Mark: TypeAlias = Outcome | NotGraded
 
 
 class GradingJob(Struct, frozen=True, eq=False):
-    """One task to grade for one author. `student` is a student's id or a group's name."""
+    """One task to grade for one author. `student` is a student's id or a group's name.
+
+    `seed` replaces the seed of the settings, unless it is None.
+    """
 
     assignment: str
     student: str
     task: Task
     files: Files
+    seed: int | None = None
 
 
 class Grader:
-    """Grades jobs with the same settings. `reused` counts the outcomes that came from the cache."""
+    """Grades jobs with the same settings. `reused` counts the outcomes that came from a cache.
 
-    def __init__(self, settings: Settings, cache_folder: Path, cores: int | None) -> None:
+    `other_caches` are those of other results. They are only read.
+    """
+
+    def __init__(
+        self,
+        settings: Settings,
+        cache_folder: Path,
+        cores: int | None,
+        other_caches: Sequence[Path] = (),
+    ) -> None:
+        self._caches = [cache_folder, *other_caches]
         self.reused = 0
         self._settings = settings
         self._cache_folder = cache_folder
         self._cores = cores
         self._common_inputs = (
-            settings.seed,
             settings.replays,
             bool(settings.sandbox.bwrap),  # whether submissions run in a bubblewrap sandbox
             _digests({str(module): module for module in settings.modules}),
@@ -75,12 +89,13 @@ class Grader:
                     except OSError as error:
                         yield job, NotGraded(str(error))
                         continue
-                    if outcome := _load_outcome(cache_file):
+                    cached = (_load_outcome(folder / cache_file.name) for folder in self._caches)
+                    if outcome := next(filter(None, cached), None):
                         self.reused += 1
                         yield job, outcome
                     else:
                         future = workers.submit(
-                            _grade_and_cache, job, self._settings, cache_file, scratch
+                            _grade_and_cache, job, self._settings_for(job), cache_file, scratch
                         )
                         jobs_by_future[future] = job
                 for future in as_completed(jobs_by_future):
@@ -90,8 +105,12 @@ class Grader:
 
     def _key(self, job: GradingJob) -> str:
         """A key that changes whenever anything that the outcome depends on changes."""
-        inputs = (self._common_inputs, job.student, job.task, _digests(job.files))
+        seed = self._settings_for(job).seed if isinstance(job.task, PartTask) else None
+        inputs = (self._common_inputs, seed, job.student, job.task, _digests(job.files))
         return sha256(repr(inputs).encode()).hexdigest()
+
+    def _settings_for(self, job: GradingJob) -> Settings:
+        return self._settings if job.seed is None else replace(self._settings, seed=job.seed)
 
 
 def _mark_of(future: Future[Outcome]) -> Mark:

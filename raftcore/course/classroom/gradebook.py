@@ -16,7 +16,6 @@ from msgspec import Struct
 
 from raftcore.course.classroom.class_grading import GradingJob, Mark, NotGraded
 from raftcore.course.classroom.course_file import Assignment, Course, Override, Student
-from raftcore.course.classroom.homework import NO_DIGEST
 from raftcore.course.classroom.roster_file import UPLOAD_COLUMNS, read_roster
 from raftcore.course.classroom.tasks import PartTask, Task
 from raftcore.course.classroom.uploads import Collected
@@ -41,45 +40,59 @@ class CommonMistake(Struct, frozen=True):
 
 
 class Gradebook(Struct, frozen=True):
-    """The marks of a class, by assignment, author and task, and the collected submissions."""
+    """The marks of a class, by assignment, author and task, and the collected submissions.
+
+    `seeds` has the seed of each part of the project that was graded, by "assignment: task".
+    """
 
     course: Course
     marks: dict[tuple[str, str, Task], Mark] = {}
     collected: dict[str, Collected] = {}
     notes: list[str] = []
+    seeds: dict[str, int] = {}
 
     def enter(self, job: GradingJob, mark: Mark) -> Mark:
         """Record the mark and return it.
 
         If no work was found but some files could not be read, the task counts as not graded.
         """
-        if isinstance(mark, Outcome) and not mark.grade.points:
+        if isinstance(mark, Outcome) and has_no_usable_work(mark) and not mark.counted:
             unread_file_notes = self.collected[job.assignment].submissions[job.student].unread
-            has_found_work = bool(mark.counted)  # `counted` names the work that was graded
-            if unread_file_notes and not has_found_work:
+            if unread_file_notes:
                 mark = NotGraded(" ".join(unread_file_notes))
-            elif mark.is_refused or not has_found_work:
-                self.notes.append(
-                    f"{job.assignment}: {self._author_name(job)}: 0 points in {job.task.title!r}, "
-                    f"where nothing could be graded. {mark.grade.first_difference}"
-                )
-            elif mark.sources:
-                self.notes.append(
-                    f"{job.assignment}: {self._author_name(job)}: 0 points in {job.task.title!r}, "
-                    f"although code was handed in. {mark.grade.first_difference}"
-                )
-        if isinstance(mark, Outcome) and mark.remarks == (NO_DIGEST,):
-            if NO_DIGEST not in self.notes:  # a line for each wrong answer would bury the others
-                self.notes.append(NO_DIGEST)
-        elif isinstance(mark, Outcome):
-            prefix = f"{job.assignment}: {self._author_name(job)}, {job.task.title}"
-            self.notes.extend(f"{prefix}: {remark}" for remark in mark.remarks)
         self.marks[job.assignment, job.student, job.task] = mark
         return mark
 
-    def _author_name(self, job: GradingJob) -> str:
-        [assignment] = self.course.only(job.assignment).assignments
-        return assignment.display_name(job.student, self.course.students)
+    def outcomes(self, assignment: Assignment, author: str) -> dict[Task, Outcome]:
+        """The author's marks in this assignment, except those that are not graded."""
+        marks = {task: self.marks[assignment.name, author, task] for task in assignment.tasks}
+        return {task: mark for task, mark in marks.items() if isinstance(mark, Outcome)}
+
+    def is_empty(self, assignment: Assignment, author: str) -> bool:
+        """Whether the author's submission has no files that the tasks could look at."""
+        submission = self.collected[assignment.name].submissions[author]
+        outcomes = self.outcomes(assignment, author).values()
+        has_no_work = all(map(has_no_usable_work, outcomes))
+        return has_no_work and not submission.files and not submission.unread
+
+    def unused_files(self, assignment: Assignment, author: str) -> dict[str, str]:
+        """The author's files and folders that no outcome is based on, each with the reason."""
+        submission = self.collected[assignment.name].submissions.get(author)
+        if not submission:
+            return {}
+        outcomes = self.outcomes(assignment, author)
+        mentions = "\n".join(map(_file_mentions, outcomes.values()))
+        reasons = {}
+        for name in submission.files:
+            path = Path(name)
+            readers = [task for task in assignment.tasks if path.suffix in task.suffixes]
+            if not readers:
+                reasons[name] = "no task reads this type of file"
+            elif not all(task in outcomes for task in readers):
+                continue  # a task that is not graded may yet use it
+            elif not re.search(rf"(?<![^\s/]){re.escape(path.name)}(?![^\s,])", mentions):
+                reasons[name] = "no task took its work from this file"
+        return reasons | dict(sorted(submission.skipped.items()))
 
     @property
     def tasks(self) -> list[tuple[Assignment, Task]]:
@@ -151,7 +164,7 @@ class Gradebook(Struct, frozen=True):
         ]
 
     def status(self, student: Student) -> str:
-        """Which assignments are missing, late, not graded or set by hand; "" if none."""
+        """Which assignments are missing, unusable, late, not graded or set by hand; "" if none."""
         remarks = []
         for assignment in self.course.assignments:
             submission = self.collected[assignment.name].submissions.get(assignment.author(student))
@@ -163,7 +176,18 @@ class Gradebook(Struct, frozen=True):
                 remarks.append(f"{assignment.name}: {NOT_GRADED}")
             elif not submission:
                 remarks.append(f"{assignment.name}: missing")
+            elif gap := self._unusable_work(assignment, assignment.author(student)):
+                remarks.append(f"{assignment.name}: {gap}")
         return "; ".join(remarks)
+
+    def _unusable_work(self, assignment: Assignment, author: str) -> str:
+        """The status of a submission that is empty, broken or incomplete; otherwise ""."""
+        if self.is_empty(assignment, author):
+            return "empty"
+        count = sum(map(has_no_usable_work, self.outcomes(assignment, author).values()))
+        if count == len(assignment.tasks):
+            return "no usable work"
+        return f"no usable work for {count} of {len(assignment.tasks)} tasks" if count else ""
 
     def criteria_table(self) -> Iterator[list[str | int]]:
         """The rows of grades.csv: the total, the first mistake, and each criterion's raw points."""
@@ -206,6 +230,20 @@ class Gradebook(Struct, frozen=True):
             for (task, cause, _), messages in messages_by_mistake.items()
         ]
         return sorted(mistakes, key=lambda mistake: -mistake.students)
+
+
+def has_no_usable_work(outcome: Outcome) -> bool:
+    """Whether the task got no points because its work was not found or could not be loaded."""
+    return not outcome.grade.points and (outcome.is_refused or not outcome.counted)
+
+
+def _file_mentions(outcome: Outcome) -> str:
+    """The texts in which an outcome names the files that it is based on, or has chosen between."""
+    texts = [outcome.counted]
+    for name, source in outcome.sources.items():
+        # Excerpts name their files in comments.
+        texts.append(source if name in outcome.line_numbers else name)
+    return "\n".join(texts)
 
 
 def _losses(task: Task, grade: Grade) -> list[tuple[str, str]]:

@@ -4,7 +4,6 @@ Jinja escapes every value, so text from a submission can't become markup.
 """
 
 import re
-from base64 import b64encode
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -12,6 +11,7 @@ from typing import TYPE_CHECKING
 from raftcore.course.classroom.course_file import Assignment, Student
 from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook, number
 from raftcore.course.classroom.tasks import Task
+from raftcore.course.classroom.teacher_notes import teacher_notes
 from raftcore.course.submissions.outcome import Outcome
 
 if TYPE_CHECKING:
@@ -42,17 +42,15 @@ def replay_name(assignment: Assignment, task: Task) -> str:
 def teacher_page(book: Gradebook) -> str:
     """The page with all points and remarks, the frequent mistakes, and each submission's source."""
     template = _environment().get_template("teacher.html.jinja")
-    return template.render(book=book, mistakes=book.mistakes()[:MISTAKES_SHOWN])
+    return template.render(
+        book=book, notes=teacher_notes(book), mistakes=book.mistakes()[:MISTAKES_SHOWN]
+    )
 
 
-def student_page(book: Gradebook, student: Student, *, is_one_file: bool = False) -> str:
-    """The page with one student's points and mistakes, without the remarks for the teacher.
-
-    With `is_one_file`, the replays are embedded in the page. Otherwise it links to files beside it.
-    """
+def student_page(book: Gradebook, student: Student) -> str:
+    """The page with one student's points, mistakes and replays, without the teacher's remarks."""
     template = _environment().get_template("student.html.jinja")
-    replay_folder = None if is_one_file else ""  # "" is the page's own folder
-    return template.render(book=book, student=student, replay_folder=replay_folder)
+    return template.render(book=book, student=student)
 
 
 @cache
@@ -70,7 +68,6 @@ def _environment() -> "Environment":
     environment.globals.update(
         FEEDBACK=FEEDBACK,
         NOT_GRADED=NOT_GRADED,
-        data_url=_data_url,
         number=number,
         out_of=_out_of,
         remarks_on=_remarks_on,
@@ -78,10 +75,6 @@ def _environment() -> "Environment":
     )
     environment.tests["graded"] = lambda mark: isinstance(mark, Outcome)
     return environment
-
-
-def _data_url(page: bytes) -> str:
-    return f"data:text/html;base64,{b64encode(page).decode()}"
 
 
 def _out_of(points: float | None, max_points: float) -> str:

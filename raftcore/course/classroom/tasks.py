@@ -1,11 +1,12 @@
 """The four kinds of work that can be assigned, each with its criteria and how it is graded.
 
 Every task has a `title`, and a method `grade` for one student's files. Its `no_points` returns a
-grade of zero with the given reason, which is also the way to list the task's criteria.
+grade of zero with the given reason, which is also the way to list the task's criteria. Its
+`suffixes` are those of the files that it reads.
 """
 
 from pathlib import Path
-from typing import TypeAlias
+from typing import ClassVar, TypeAlias
 
 from msgspec import Struct
 
@@ -30,6 +31,7 @@ class Settings(Struct, frozen=True):
 
 
 class ExerciseTask(Struct, frozen=True):
+    suffixes: ClassVar[tuple[str, ...]] = (".py", ".ipynb")
     name: str
 
     @property
@@ -47,6 +49,7 @@ class ExerciseTask(Struct, frozen=True):
 class PartTask(Struct, frozen=True):
     """A part of the project. `points` lists the criteria whose points the teacher has changed."""
 
+    suffixes: ClassVar[tuple[str, ...]] = (".py", ".go")
     name: str
     points: tuple[tuple[str, int], ...] = ()
 
@@ -69,6 +72,7 @@ class PartTask(Struct, frozen=True):
 
 
 class QuestionTask(Struct, frozen=True):
+    suffixes: ClassVar[tuple[str, ...]] = (".json",)
     name: str
 
     @property
@@ -83,6 +87,7 @@ class QuestionTask(Struct, frozen=True):
 
 
 class ChallengeTask(Struct, frozen=True):
+    suffixes: ClassVar[tuple[str, ...]] = (".parquet",)
     name: str
 
     @property

@@ -10,17 +10,19 @@ import filecmp
 import os
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 from typing import TypeAlias
 from unicodedata import normalize
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore._support.hidden_files import is_hidden
 from raftcore.course.classroom.archives import ARCHIVES, Unpacker, UnreadableArchive
 from raftcore.course.classroom.course_file import Assignment, Student
 from raftcore.course.classroom.gradescope import EXPORT, METADATA, SUBMISSION, read_submitters
+from raftcore.course.classroom.loose_files import RECEIPT, merge_hand_in
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.project.project_files import DEFINES_RAFT
 from raftcore.vocabulary.errors import ConfigError
@@ -57,8 +59,15 @@ CANVAS = re.compile(
 )
 """Canvas's names, such as "lovelaceada_4711_815_raft-1.py". The first number is the user's id."""
 
-REUPLOAD_SUFFIX = re.compile(r"-([1-9]\d?|[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12})(?=(\.\w+)*\Z)")
-"""What Canvas adds to the name of a file that is uploaded again: a number, and later a UUID."""
+REUPLOAD_SUFFIX = re.compile(r"-([1-9]\d?|[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12})(?=\.(py|go)\Z)")
+"""What Canvas adds to the name of a file that is uploaded again: a number, and later a UUID.
+
+It matters only for Python and Go files, which are found by their names.
+"""
+
+TIMESTAMP = "timestamp.txt"
+EXCHANGE_FILES = (TIMESTAMP, "submission_secret.txt")
+"""What `nbgrader submit` adds to a submission. Its feedback needs copies of them."""
 
 NOT_AN_ID = re.compile(rf"{SUBMISSION.pattern}|.*\d{{4}}-\d\d-\d\d.*")
 """Names that can't be ids: a Gradescope folder without its metadata, or a name with a date."""
@@ -79,6 +88,7 @@ class Upload(Struct, frozen=True):
         name: The sender's name on the platform, or "".
         ids: The sender's ids on the platform.
         canvas_number: Canvas's number for the file, higher for later uploads; 0 on other platforms.
+        is_replaced: Whether the teacher has put other files in its place.
     """
 
     path: Path
@@ -89,6 +99,7 @@ class Upload(Struct, frozen=True):
     ids: tuple[str, ...] = ()
     canvas_number: int = 0
     is_late: bool = False
+    is_replaced: bool = False
 
 
 Senders: TypeAlias = dict[str, list[Upload]]
@@ -96,11 +107,16 @@ Senders: TypeAlias = dict[str, list[Upload]]
 
 
 class Submission(Struct):
-    """One author's files, with messages about `unread` files and `replaced` earlier uploads."""
+    """One author's work.
+
+    Attributes:
+        unread: Messages about files that may hold work, but could not be read.
+        skipped: For each other file or folder that no task gets to see, the reason.
+    """
 
     files: Files = {}
     unread: list[str] = []
-    replaced: list[str] = []
+    skipped: dict[str, str] = {}
     is_late: bool = False
 
 
@@ -111,6 +127,7 @@ class Collected(Struct):
         submissions: The submission of each author who clearly has one.
         undecided: The other authors who may have submitted something.
         feedback: The author for each file name in the archive of feedback.
+        exchange: The author for each folder of `nbgrader collect`, which is ID/ASSIGNMENT.
         notes: What the teacher should look at, in sentences.
     """
 
@@ -118,6 +135,7 @@ class Collected(Struct):
     undecided: set[str] = set()
     feedback: dict[str, str] = {}
     notes: list[str] = []
+    exchange: dict[Path, str] = {}
 
 
 def students_in(folder: Path) -> tuple[Student, ...]:
@@ -127,23 +145,40 @@ def students_in(folder: Path) -> tuple[Student, ...]:
 
 
 def collect(
-    folders: Sequence[Path], students: Sequence[Student], assignment: Assignment, scratch: Path
+    folders: Sequence[Path],
+    students: Sequence[Student],
+    assignment: Assignment,
+    scratch: Path,
+    course_names: Collection[str] = (),
+    student_folders: Sequence[Path] = (),
 ) -> Collected:
     """Give each submission to its author, and unpack archives into the folder `scratch`.
+
+    `course_names` are the names of all assignments. `student_folders` are further submissions, as
+    ID/ASSIGNMENT, which count unless `folders` have the same id.
 
     Raises ConfigError if the layout is not understood, and OSError.
     """
     senders, other_files = _find_senders(folders)
+    for label, uploads in list(senders.items()):
+        senders[label] = [
+            part for upload in uploads for part in _parts_for(assignment, upload, course_names)
+        ]
+    for folder in student_folders:
+        label = _as_utf8(folder.parent.name)
+        upload = Upload(folder, label, folder.name, is_replaced=label in senders)
+        senders.setdefault(label, []).append(upload)
+    senders = {label: uploads for label, uploads in senders.items() if uploads}
     collector = _Collector(senders, students, assignment)
     collection = collector.collection
-    collection.notes += [f"{name} is not a readable submission." for name in other_files]
+    if other_files:
+        collection.notes.append(f"These are not readable submissions: {', '.join(other_files)}.")
     labels_by_author = collector.match_senders()
     for author, labels in labels_by_author.items():
         collector.add_submission(author, labels, scratch)
     collection.notes += _joint_work(labels_by_author, senders)
     collection.undecided -= collection.submissions.keys()
 
-    authors = dict.fromkeys(map(assignment.author, students))
     if not collection.submissions and not collection.undecided:
         unknown_names = [*senders, *other_files]
         if unknown_names:
@@ -151,20 +186,62 @@ def collect(
                 f"nothing for {assignment.name}, such as {unknown_names[0]!r}, belongs to a "
                 f"student in the roster; {LAYOUT_ADVICE}"
             )
-        collection.undecided.update(authors)
+        collection.undecided.update(map(assignment.author, students))
         collection.notes.append(
             f"No student's work was found. Is {assignment.name}.zip the download?"
         )
 
+    collection.notes += _late_and_missing(collection, students, assignment)
+    return collection
+
+
+def _late_and_missing(
+    collection: Collected, students: Sequence[Student], assignment: Assignment
+) -> Iterator[str]:
     authors_with_work = collection.submissions.keys() | collection.undecided
     missing_authors = [
         assignment.display_name(author, students)
-        for author in authors
+        for author in dict.fromkeys(map(assignment.author, students))
         if author not in authors_with_work
     ]
+    late_authors = [
+        assignment.display_name(author, students)
+        for author, submission in collection.submissions.items()
+        if submission.is_late
+    ]
+    if late_authors:
+        yield f"{', '.join(late_authors)} handed in late."
     if missing_authors:
-        collection.notes.append(f"Nothing was handed in by {', '.join(missing_authors)}.")
-    return collection
+        yield f"Nothing was handed in by {', '.join(missing_authors)}."
+
+
+def _parts_for(
+    assignment: Assignment, upload: Upload, course_names: Collection[str]
+) -> list[Upload]:
+    """The upload without its subfolders for other assignments, such as nbgrader makes."""
+    if upload.name or not upload.path.is_dir():
+        return [upload]
+    own_folder = subfolder_for(assignment.name, upload.path)
+    named_folders = {subfolder_for(name, upload.path) for name in course_names}
+    paths = [path for path in sorted(upload.path.iterdir()) if not is_hidden(Path(path.name))]
+    exchange_folders = {path for path in paths if (path / TIMESTAMP).is_file()}
+    is_divided = bool(own_folder) or not named_folders.isdisjoint(exchange_folders)
+    other_work = (named_folders | exchange_folders) - {own_folder, None} if is_divided else set()
+    if not other_work and own_folder not in exchange_folders:
+        return [upload]
+    return [
+        replace(upload, path=path, file=_as_utf8(path.name))
+        for path in paths
+        if path not in other_work and not path.is_symlink()
+    ]
+
+
+def subfolder_for(name: str, folder: Path) -> Path | None:
+    """The subfolder with this name in any case, if there is one."""
+    subfolders = (
+        path for path in sorted(folder.iterdir()) if path.is_dir() and not path.is_symlink()
+    )
+    return next((path for path in subfolders if folded(path.name) == folded(name)), None)
 
 
 class _Collector:
@@ -237,13 +314,17 @@ class _Collector:
             return
 
         submission.is_late = any(upload.is_late for label in labels for upload in senders[label])
+        for label in sorted(set(labels).difference(counted_labels)):
+            submission.skipped[f"the upload of {label}"] = f"the folder {author} is graded instead"
+        for upload in (upload for label in labels for upload in senders[label]):
+            is_named_right = folded(upload.path.name) == folded(self._assignment.name)
+            if is_named_right and all((upload.path / name).is_file() for name in EXCHANGE_FILES):
+                collection.exchange[upload.path] = author
         collection.submissions[author] = submission
         collection.feedback |= dict.fromkeys(feedback_names or [f"{author}.html"], author)
-        notes = submission.unread + submission.replaced
-        if submission.is_late:
-            notes.append("It was handed in late.")
-        author_name = self._assignment.display_name(author, self._students)
-        collection.notes += [f"{author_name}: {note}" for note in notes]
+        if submission.unread:
+            author_name = self._assignment.display_name(author, self._students)
+            collection.notes.append(f"{author_name}: {' '.join(submission.unread)}")
 
 
 def _joint_work(labels_by_author: dict[str, list[str]], senders: Senders) -> list[str]:
@@ -313,7 +394,7 @@ def _possible_authors(
         author = assignment.author(student)
         if sender.label in (student.id, author):
             return [author]
-        is_labelled_with_id = _folded(sender.label) in map(_folded, (student.id, author))
+        is_labelled_with_id = folded(sender.label) in map(folded, (student.id, author))
         if is_labelled_with_id or _has_id(sender, student):
             id_matches.add(author)
         names = _spellings(student.name)
@@ -331,7 +412,7 @@ def _has_id(sender: Upload, student: Student) -> bool:
     # Canvas writes only its own id, which may be somebody else's number at the school
     is_from_canvas = sender.canvas_number > 0
     keys = (student.id,) if is_from_canvas else (student.id, *student.other_ids)
-    return any(_folded(key) in sender.ids for key in keys)
+    return any(folded(key) in sender.ids for key in keys)
 
 
 def _spellings(name: str) -> set[str]:
@@ -349,7 +430,7 @@ def _letters(text: str) -> str:
     return "".join(filter(str.isalnum, normalize("NFKD", text.casefold())))
 
 
-def _folded(text: str) -> str:
+def folded(text: str) -> str:
     """A form of the text for comparisons that ignore case."""
     return normalize("NFC", text.casefold())
 
@@ -386,21 +467,10 @@ def _uploads_in(folder: Path) -> Iterator[Upload]:
                 sender = re.sub(r"[^\w@.+-]", "_", identity)[:50]
                 # The folder "submission_815" gives a label such as "ada@example.org_815".
                 label = sender + path.name.removeprefix("submission")
-                ids = tuple(_folded(key) for key in (submitter.sid, submitter.email) if key)
+                ids = tuple(folded(key) for key in (submitter.sid, submitter.email) if key)
                 yield Upload(path, label, path.name, name=submitter.name, ids=ids)
         elif path.name != METADATA:
             yield upload_at(path)
-
-
-def places_of(assignment: Assignment, folder: Path) -> list[Path]:
-    """Where `folder` has this assignment's submissions: first NAME.zip, then the subfolder NAME.
-
-    Only the paths that exist are returned. The case of the assignment's name is ignored.
-    """
-    name = _folded(assignment.name)
-    paths = sorted(folder.iterdir())
-    downloads = [path for path in paths if _folded(path.name) == f"{name}.zip"]
-    return downloads + [path for path in paths if _folded(path.name) == name]
 
 
 def upload_at(path: Path) -> Upload:
@@ -416,7 +486,7 @@ def upload_at(path: Path) -> Upload:
         return Upload(
             path,
             label,
-            file=REUPLOAD_SUFFIX.sub("", parts["file"]).lstrip(".") or name,
+            file=parts["file"].lstrip(".") or name,
             feedback=f"{label}_{parts['upload']}_feedback.html",
             name=parts["name"],
             ids=(parts["user"],),
@@ -431,35 +501,69 @@ def upload_at(path: Path) -> Upload:
 def read_uploads(uploads: Sequence[Upload], scratch: Path) -> Submission:
     """The files of one sender, with the archives among them unpacked into scratch."""
     submission = Submission()
-    latest_uploads = {upload.file: upload for upload in uploads}
-    for upload in uploads:
+    for upload, file_name in zip(uploads, _file_names(uploads), strict=True):
         name = _as_utf8(upload.path.name)
-        if upload.canvas_number < latest_uploads[upload.file].canvas_number:
-            submission.replaced.append(f"{name} does not count, since it was uploaded again.")
+        if upload.is_replaced:
+            submission.skipped[f"{upload.label}/{name}"] = "the teacher's files are graded instead"
             continue
-        files = files_in(upload.path) if upload.path.is_dir() else {upload.file: upload.path}
+        path = upload.path
+        files = files_in(path, submission.skipped) if path.is_dir() else {file_name: path}
         for relative_name, file in files.items():
             is_name_taken = relative_name in submission.files
             unique_name = f"{name}/{relative_name}" if is_name_taken else relative_name
-            submission.files[unique_name] = file
+            if relative_name not in EXCHANGE_FILES:
+                submission.files[unique_name] = file
     _unpack_archives(submission, Unpacker(scratch))
     _note_ignored_files(submission)
     return submission
 
 
+def _file_names(uploads: Sequence[Upload]) -> Iterator[str]:
+    """The name under which each upload is graded. Every upload is graded, whatever its name.
+
+    Canvas may have renamed raft.py to raft-1.py, so the latest version gets its name back. But
+    part-1.py and part-2.py, without a part.py, were named by the student.
+    """
+    versions_by_name = defaultdict[str, list[Upload]](list)
+    for upload in uploads:
+        versions_by_name[REUPLOAD_SUFFIX.sub("", upload.file)].append(upload)
+    for upload in uploads:
+        original_name = REUPLOAD_SUFFIX.sub("", upload.file)
+        versions = versions_by_name[original_name]
+        is_renamed = len(versions) == 1 or any(other.file == original_name for other in versions)
+        if not (upload.canvas_number and is_renamed):
+            yield upload.file
+        elif upload is versions[-1]:
+            yield original_name
+        else:
+            yield _as_utf8(upload.path.name)
+
+
 def _unpack_archives(submission: Submission, unpacker: Unpacker) -> None:
     """Replace each archive among the files by its contents."""
-    archives = [name for name in submission.files if name.lower().endswith(ARCHIVES)]
-    for name in archives:
-        archive = submission.files.pop(name)
+    members_by_archive = dict[str, Files]()
+    for name in [name for name in submission.files if name.lower().endswith(ARCHIVES)]:
         try:
-            unpacked_files = files_in(unpacker.unpack(archive))
+            folder = unpacker.unpack(submission.files.pop(name))
         except UnreadableArchive as error:
             submission.unread.append(f"{name} can't be unpacked: {error}.")
         else:
-            submission.files |= {
-                f"{name}/{relative_name}": file for relative_name, file in unpacked_files.items()
-            }
+            members_by_archive[name] = files_in(folder, submission.skipped, f"{name}/")
+    hand_ins = [name for name, members in members_by_archive.items() if RECEIPT in members]
+    for name, members in members_by_archive.items():
+        if hand_ins == [name]:  # of several, none is known to be the newest
+            _restore_names(submission.files, members)
+            submission.skipped |= merge_hand_in(submission.files, name, members)
+        else:
+            submission.files |= {f"{name}/{member}": file for member, file in members.items()}
+
+
+def _restore_names(files: Files, members: Files) -> None:
+    """Undo `_file_names` where the student's ZIP file shows that a number is part of the name."""
+    for member in members:
+        short_name = REUPLOAD_SUFFIX.sub("", member)
+        if short_name in files and files[short_name].name.endswith(f"_{member}"):
+            files[member] = files.pop(short_name)
 
 
 def _note_ignored_files(submission: Submission) -> None:
@@ -473,20 +577,32 @@ def _note_ignored_files(submission: Submission) -> None:
             )
 
 
-def files_in(folder: Path) -> Files:
+def files_in(folder: Path, skipped: dict[str, str], prefix: str = "") -> Files:
     """The files in one student's folder, however deep.
 
-    Leaves out hidden files, installed packages, and copies of this project. Also leaves out links,
-    which could lead to somebody else's file.
+    Files and folders that are left out are added to `skipped`, with `prefix` before their names.
     """
     files: Files = {}
-    for file in sorted(folder.rglob("*")):
-        relative_path = file.relative_to(folder)
-        is_in_foreign_folder = not NOT_BY_STUDENTS.isdisjoint(relative_path.parts)
-        is_by_student = not is_hidden(relative_path) and not is_in_foreign_folder
-        if is_by_student and file.is_file() and not file.is_symlink():
-            files[_as_utf8(relative_path.as_posix())] = file
-    return files
+    paths = list(folder.iterdir())
+    for path in paths:  # the loop appends to this list
+        name = _as_utf8(path.relative_to(folder).as_posix())
+        if reason := _why_skipped(path):
+            skipped[prefix + name] = reason
+        elif path.is_dir():
+            paths += path.iterdir()
+        else:
+            files[name] = path
+    return dict(sorted(files.items(), key=lambda entry: entry[1]))
+
+
+def _why_skipped(path: Path) -> str:
+    if path.is_symlink() or not (path.is_dir() or path.is_file()):
+        return "it is a link or a device"  # a link could lead to somebody else's file
+    if is_hidden(Path(path.name)):
+        return "it is hidden"
+    if path.name in NOT_BY_STUDENTS:
+        return "a folder with this name belongs to the lab or to Python"
+    return ""
 
 
 def _as_utf8(name: str) -> str:

@@ -48,6 +48,10 @@ LAZY_TYPES = __future__.annotations.compiler_flag
 class NotFound(Exception):
     """A submission has no function that can be graded. The message says why, in a sentence."""
 
+    def __init__(self, message: str, broken_cell: SourceCell | None = None) -> None:
+        super().__init__(message)
+        self.broken_cell = broken_cell
+
 
 class Statement(Struct, frozen=True, eq=False):
     """A top-level statement of a submission.
@@ -231,7 +235,7 @@ def _check_syntax(statements: Iterable[Statement]) -> None:
     """Raise NotFound for the first statement that has a syntax error."""
     for statement in statements:
         if statement.error:
-            raise NotFound(f"{statement.error}.")
+            raise NotFound(f"{statement.error}.", statement.cell)
 
 
 def _why_missing(cells: list[SourceCell], statements: list[Statement], rule: str) -> str:

@@ -42,7 +42,9 @@ def grade_exercise(
     try:
         reading: tuple[list[SourceCell], Definition, Outcome] = read_in_time(code_files, exercise)
     except NotFound as error:
-        return Outcome(no_points(exercise, str(error)))
+        cell = error.broken_cell
+        listings = {cell.place: cell.text.encode(errors="replace").decode()} if cell else {}
+        return Outcome(no_points(exercise, str(error)), sources=listings)
     except RecursionError:
         return Outcome(no_points(exercise, "The code is nested too deeply."))
     except RuleError as error:

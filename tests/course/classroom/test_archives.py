@@ -73,3 +73,14 @@ def test_an_archive_from_powershell_keeps_its_folders(tmp_path: Path) -> None:
     with ZipFile("a.zip", "w") as archive:
         archive.writestr(member, "mine")
     assert (Unpacker(tmp_path).unpack(Path("a.zip")) / "work/raft.py").read_text() == "mine"
+
+
+@pytest.mark.parametrize("system, encoding", [(3, "utf-8"), (0, "cp437")], ids=["Unix", "Windows"])
+def test_accents_survive_without_the_flag_for_utf_8(tmp_path: Path, system, encoding) -> None:
+    name = "Inès Mörlow.py".encode(encoding)
+    member = ZipInfo("x" * len(name))
+    member.create_system = system
+    with ZipFile("a.zip", "w") as archive:
+        archive.writestr(member, "mine")
+    Path("a.zip").write_bytes(Path("a.zip").read_bytes().replace(b"x" * len(name), name))
+    assert (Unpacker(tmp_path).unpack(Path("a.zip")) / "Inès Mörlow.py").read_text() == "mine"

@@ -10,7 +10,7 @@ from raftcore.cli import classroom
 from raftcore.cli.main import main
 from raftcore.course.classroom import class_grading
 from raftcore.course.classroom.class_grading import Grader, GradingJob
-from raftcore.course.classroom.tasks import ExerciseTask, Settings
+from raftcore.course.classroom.tasks import ExerciseTask, PartTask, Settings
 from raftcore.course.submissions.sandbox import Sandbox
 
 COURSE = f"""
@@ -91,12 +91,15 @@ def test_whatever_can_change_the_points_changes_the_key(
 ) -> None:
     write_files(tmp_path, {"a.py": "1", "b.py": "2", "ours.py": "1"})
     settings = Settings(1, (Path("ours.py"),), Sandbox("bwrap"), replays=True)
-    job = GradingJob("rules", "ada", ExerciseTask("01"), {"a.py": Path("a.py")})
+    job = GradingJob("rules", "ada", PartTask("elections"), {"a.py": Path("a.py")})
 
     def key(job: GradingJob = job, **changes: object) -> str:
         return Grader(replace(settings, **changes), tmp_path, 1)._key(job)
 
     assert key() == key()
+    exercise_job = replace(job, task=ExerciseTask("01"))
+    assert key(exercise_job) == key(exercise_job, seed=2)
+    assert key(replace(job, seed=2)) == key(seed=2)
     keys = [key(), key(seed=2), key(sandbox=Sandbox(None)), key(replays=False)]
     keys += [key(replace(job, student="bob")), key(replace(job, task=ExerciseTask("02")))]
     keys += [key(replace(job, files={a: Path(b)})) for a, b in [("a.py", "b.py"), ("b.py", "a.py")]]

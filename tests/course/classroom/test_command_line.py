@@ -86,7 +86,7 @@ def test_a_class_goes_from_the_download_to_the_feedback_by_the_guide(course: Pat
     first = follow("## Collect and grade", "## Make corrections", course)
     assert first.returncode == 1, first.stderr
     listed = (results / "grades.html").read_text(encoding="utf-8").partition("</ul>")[0]
-    problems = "801_rules.py", "Hopper.*late", "1007 .*work.zip", "1008 .*ipynb", "1009 .*1012"
+    problems = "Hopper.*late", "1007 .*work.zip", "1008 .*ipynb", "1009 .*1012"
     for problem in (*problems, "1011 .*rules.py.txt", "babbagecharles"):
         assert re.search(problem, listed)
         assert re.search(problem, first.stderr)

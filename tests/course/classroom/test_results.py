@@ -12,6 +12,7 @@ from raftcore.course.classroom.gradebook import Gradebook
 from raftcore.course.classroom.homework import answer_grade
 from raftcore.course.classroom.results import make_cache, write_results
 from raftcore.course.classroom.tasks import ExerciseTask, PartTask, QuestionTask
+from raftcore.course.classroom.teacher_notes import teacher_notes
 from raftcore.course.classroom.uploads import Collected, Submission
 from raftcore.course.grading import Grade, Result
 from raftcore.course.grading.grade import HALVED, UNSAFE, UNTESTED
@@ -65,7 +66,7 @@ def test_a_students_folder_has_nothing_of_others_and_no_remarks() -> None:
     assert "1  &lt;script&gt;code of ada" in page
     assert "&lt;i&gt;path of ada" in page
     assert not any(word in page for word in ("bob", "joe", "a copy", "<i>", "../"))
-    assert 'href="rules-exercise-01.html"' in page
+    assert 'srcdoc="a replay"' in page
     assert Path("feedback/ada/rules-exercise-01.html").read_bytes() == b"a replay"
     assert "/home/teacher" not in Path("feedback/eve/index.html").read_text(encoding="utf-8")
 
@@ -83,13 +84,13 @@ def test_a_zero_is_listed_for_code_but_not_for_a_wrong_answer(book: Gradebook) -
     answer = Outcome(answer_grade(QUESTION, 0, ""), "answer.json")
     book.enter(GradingJob("rules", "ada", TASK, {}), code)
     book.enter(GradingJob("quiz", "ada", QuestionTask(QUESTION), {}), answer)
-    [note] = book.notes
+    [note] = (note for note in teacher_notes(book) if "ada" in note)
     assert all(fact in note for fact in ("ada", TASK.title, "always refuses"))
 
 
 def test_a_copy_is_among_what_the_teacher_should_look_at(book: Gradebook) -> None:
     book.enter(GradingJob("rules", "ada", TASK, {}), without_the_first_criterion("ada"))
-    [note] = book.notes
+    [note] = (note for note in teacher_notes(book) if "ada" in note)
     assert all(fact in note for fact in ("ada", TASK.title, "a copy"))
 
 

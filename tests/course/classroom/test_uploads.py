@@ -49,6 +49,12 @@ def test_a_file_gets_its_student_and_its_own_name(tmp_path: Path, name: str, stu
     assert collected(tmp_path, name).submissions[student].files == {"raft.py": tmp_path / name}
 
 
+def test_the_latest_raft_in_canvas_gets_the_name_and_the_earlier_one_stays(tmp_path: Path) -> None:
+    names = "royzoe_55_815_raft.py", "royzoe_55_816_raft-1.py"
+    files = collected(tmp_path, *names).submissions["zoe"].files
+    assert files == {names[0]: tmp_path / names[0], "raft.py": tmp_path / names[1]}
+
+
 def test_nobody_gets_what_fits_two_students(tmp_path: Path) -> None:
     found = collected(tmp_path, "Kim Lee_7_assignsubmission_file_/raft.py")
     assert (found.submissions, found.undecided) == ({}, {"kim1", "kim2"})

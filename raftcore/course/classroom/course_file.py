@@ -25,7 +25,7 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore.course.challenges import CHALLENGES
-from raftcore.course.classroom.project_seed import private_seed
+from raftcore.course.classroom.project_seed import derived_seed, private_seed
 from raftcore.course.classroom.roster_file import (
     FOLDER_NAME,
     FOLDER_NAME_ADVICE,
@@ -153,6 +153,12 @@ class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
         if not any(assignment.project for assignment in self.assignments):
             return self
         return replace(self, seed=private_seed(folder), is_seed_private=True)
+
+    def seed_for(self, assignment: str, task: Task) -> int:
+        """The seed that grades a task of this assignment. A replay may show it."""
+        if self.is_seed_private:
+            return derived_seed(self.seed, assignment, task.title)
+        return self.seed
 
     def only(self, name: str | None) -> "Course":
         """The course with only this assignment, or with all if it is None. Raises ConfigError."""

@@ -118,5 +118,5 @@ class CsvTable:
 
 
 def column_name(heading: str) -> str:
-    """A heading in lower case, with single spaces."""
-    return " ".join(heading.casefold().split())
+    """A heading in lower case, with plain characters and single spaces."""
+    return " ".join(normalize("NFKC", heading).casefold().split())

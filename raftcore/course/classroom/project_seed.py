@@ -47,7 +47,7 @@ def _create(path: Path) -> None:
     )
 
 
-def derived_seed(seed: int, assignment: str, part: str) -> int:
-    """The seed for one part in one assignment. It reveals neither `seed` nor any other part's."""
-    digest = hmac.digest(str(seed).encode(), f"{assignment}/{part}".encode(), "sha256")
+def derived_seed(seed: int, assignment: str, task: str) -> int:
+    """The seed for one task of one assignment. It reveals neither `seed` nor any other task's."""
+    digest = hmac.digest(str(seed).encode(), f"{assignment}/{task}".encode(), "sha256")
     return int.from_bytes(digest[:4])

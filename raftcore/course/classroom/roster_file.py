@@ -46,8 +46,8 @@ FOLDER_NAME = re.compile(r"\w([\w .@+'-]{0,98}\w)?")
 
 FOLDER_NAME_ADVICE = "use up to 100 letters and digits, with spaces or . @ + ' - _ between them"
 
-ROUNDED_NUMBER = re.compile(r"\d([.,]\d+)?E\+\d+")
-"""Matches what a spreadsheet makes of a long id, such as 1.23457E+11."""
+REFORMATTED_NUMBER = re.compile(r"\d([.,]\d+)?E\+\d+|\d+\.0")
+"""Matches what a spreadsheet makes of a numeric id, such as 1.23457E+11 or 1001.0."""
 
 
 def read_roster(path: Path) -> list[tuple[str, Row]]:
@@ -98,7 +98,7 @@ def _is_student(student_id: str, row: Row) -> bool:
     if name in TEST_STUDENT:
         is_from_canvas = "student" in columns
         return bool(student_id) and not is_from_canvas
-    if name == "Points Possible":
+    if name.split() == ["Points", "Possible"]:
         return False
     # Without a known column of names, any cell could be a name.
     return bool(name or cell_text(row, ALL_ID_COLUMNS)) or columns.isdisjoint(NAME_COLUMNS)
@@ -107,9 +107,9 @@ def _is_student(student_id: str, row: Row) -> bool:
 def _id_problem(student_id: str, id_column: str) -> str:
     if not student_id:
         return f"has no {id_column!r}; fill it in, or delete the line"
-    if ROUNDED_NUMBER.fullmatch(student_id):
+    if REFORMATTED_NUMBER.fullmatch(student_id):
         return (
-            f"has the id {student_id!r}, which a spreadsheet has rounded; export the roster again, "
+            f"has the id {student_id!r}, which a spreadsheet has reformatted; export the roster again, "
             "and open that column as text"
         )
     if not FOLDER_NAME.fullmatch(student_id):
@@ -123,7 +123,7 @@ def _id_problem(student_id: str, id_column: str) -> str:
 def excused_from(row: Row, assignments: Iterable[str]) -> tuple[str, ...]:
     """Those of the assignments from which a row of Canvas's gradebook excuses the student."""
     excused_titles = [
-        _words(re.sub(r"\(\d+\)$", "", heading))  # Canvas adds its own id: "Homework 1 (77)"
+        _words(re.sub(r"\(\d+\)$", "", column_name(heading)))  # Canvas adds its id: "Quiz (77)"
         for heading, cell in row.items()
         if cell.upper() == EXCUSED and column_name(heading) not in UPLOAD_COLUMNS
     ]

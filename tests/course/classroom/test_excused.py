@@ -57,6 +57,16 @@ def test_a_student_who_is_excused_from_everything_has_no_total_of_zero() -> None
     assert "(1002): excused" in Path("grades/grades.html").read_text(encoding="utf-8")
 
 
+def test_an_excused_student_is_listed_neither_as_missing_nor_as_changed(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    for _ in range(2):
+        grade()
+        notes = capsys.readouterr().err
+        assert "1001" in notes
+        assert "1002" not in notes
+
+
 def test_points_set_for_the_student_replace_the_excuse() -> None:
     override = '[[overrides]]\nstudent = "1002"\nassignment = "week-1"\npoints = 2\nreason = "Oral"'
     assert grade(overrides=override) == [["3", "0"], ["2", "5"]]

@@ -1,5 +1,6 @@
 """The project's runs are private, differ between assignments, and stay the same."""
 
+import shutil
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -36,6 +37,8 @@ def seeds_of(monkeypatch: pytest.MonkeyPatch):
 
     def grade(options: str) -> list[int]:
         seeds.clear()
+        for results in Path().glob("grades*"):  # they would remember the seeds and the outcomes
+            shutil.rmtree(results)
         write_files(Path("class"), {"ada/raft.py": ""})
         assert main(["grade", "class", *options.split()]) == 0
         return seeds.copy()
@@ -61,9 +64,14 @@ def test_the_seeds_stay_the_same_and_another_teacher_has_others(
     write_files(tmp_path, {"course.toml": COURSE, "other/course.toml": COURSE})
     seeds = seeds_of(options)
     assert len(set(seeds)) == len(seeds) > 1
-    assert seeds_of(f"{options} --output again") == seeds
+    assert seeds_of(options) == seeds
     monkeypatch.chdir("other")
     assert set(seeds_of(options)).isdisjoint(seeds)
+
+
+def test_a_single_submission_gets_the_seeds_of_the_class(seeds_of) -> None:
+    options = "--project elections replication"
+    assert seeds_of(f"{options} --one gradescope") == seeds_of(options)
 
 
 def test_a_seed_that_the_teacher_gives_is_used_as_it_is(seeds_of) -> None:

@@ -77,6 +77,7 @@ def test_stray_quotes_lose_no_student_silently(seed: int) -> None:
         ("ID,Name\nada,Ada\nAda,Zoë\n", "line 3 .*line 2"),
         ("ID,Name\n1,Ada\n2;Zoë\n", "line 3 .*'2;Zoë'"),
         ("ID,Name\n1.23457E+11,Ada\n", "line 2 .*spreadsheet"),
+        ("ID,Name\n1001.0,Ada\n", "line 2 .*spreadsheet"),
         ("ID,Name,ID\n1,Ada,2\n", "line 2 .*two columns 'ID'"),
         ("ID,Name\n1,Ada\n2,Zoë\n".encode("cp1252"), "line 3 .*UTF-8"),
         ("ID,Name\r1,Ada\r2,Zoë\r".encode("mac-roman"), "line 3 .*UTF-8"),

@@ -253,6 +253,8 @@ def _decode(content: dict[str, Any]) -> Course:
 
 def _example_for(key_path: str) -> str:
     """Advice on how to write the part of the file at this path, such as ".students[0].id"."""
+    if key_path.startswith(".seed"):
+        return "A seed is a whole number without quotes. Leave it out to get a private one."
     if key_path.startswith(".students"):
         return 'A student is written as { id = "1234", name = "Ada Lovelace" }, or without a name.'
     if key_path.startswith(".overrides"):

@@ -122,8 +122,9 @@ def _id_problem(student_id: str, id_column: str) -> str:
 
 def excused_from(row: Row, assignments: Iterable[str]) -> tuple[str, ...]:
     """Those of the assignments from which a row of Canvas's gradebook excuses the student."""
+    # Canvas adds its own id to an assignment's name, as in "Homework 1 (77)".
     excused_titles = [
-        _words(re.sub(r"\(\d+\)$", "", column_name(heading)))  # Canvas adds its id: "Quiz (77)"
+        _words(re.sub(r"\(\d+\)$", "", column_name(heading)))
         for heading, cell in row.items()
         if cell.upper() == EXCUSED and column_name(heading) not in UPLOAD_COLUMNS
     ]

@@ -87,7 +87,9 @@ class Gradebook(Struct, frozen=True):
         for name in submission.files:
             path = Path(name)
             readers = [task for task in assignment.tasks if path.suffix in task.suffixes]
-            if not readers:
+            if path.name == "homework.ipynb" and (assignment.questions or assignment.challenges):
+                reasons[name] = "its answers and runs are graded from the files that it saves"
+            elif not readers:
                 reasons[name] = "no task reads this type of file"
             elif not all(task in outcomes for task in readers):
                 continue  # a task that is not graded may yet use it

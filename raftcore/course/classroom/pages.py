@@ -7,6 +7,7 @@ import re
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
+from urllib.parse import unquote
 
 from raftcore.course.classroom.course_file import Assignment, Student
 from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook, number
@@ -72,6 +73,7 @@ def _environment() -> "Environment":
         out_of=_out_of,
         remarks_on=_remarks_on,
         replay_name=replay_name,
+        unquote=unquote,
     )
     environment.tests["graded"] = lambda mark: isinstance(mark, Outcome)
     return environment

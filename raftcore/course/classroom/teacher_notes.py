@@ -2,7 +2,9 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
+from pathlib import Path
 
+from raftcore._support.hidden_files import is_hidden
 from raftcore.course.classroom.course_file import Assignment
 from raftcore.course.classroom.gradebook import Gradebook, has_no_usable_work
 from raftcore.course.classroom.homework import NO_DIGEST
@@ -82,10 +84,12 @@ def _titles(tasks: list[Task]) -> str:
 
 
 def _unused(book: Gradebook, assignment: Assignment, author: str) -> str:
-    """A sentence that names the files in which the missing work may be."""
-    names = list(book.unused_files(assignment, author))
+    """A sentence that names the files that no task has read, since the missing work may be there."""
+    suffixes = {suffix for task in assignment.tasks for suffix in task.suffixes}
+    paths = map(Path, book.unused_files(assignment, author))
+    names = [path.name for path in paths if path.suffix not in suffixes and not is_hidden(path)]
     others = f" and {len(names) - MAX_NAMED} more" if len(names) > MAX_NAMED else ""
-    return f" Not counted: {', '.join(names[:MAX_NAMED])}{others}." if names else ""
+    return f" Not read: {', '.join(names[:MAX_NAMED])}{others}." if names else ""
 
 
 def _copies(book: Gradebook, assignment: Assignment) -> Iterator[str]:

@@ -112,7 +112,7 @@ def test_a_class_goes_from_the_download_to_the_feedback_by_the_guide(course: Pat
     assert pages.keys() == {"1002", "1004", "1006", "1007", "1008", "1010", "1011"}
     assert re.search("10 of 15.*Two days late", pages["1006"])
     assert "Team B" in pages["1004"]
-    assert "data:text/html" in pages["1004"]
+    assert "<iframe" in pages["1004"]
     assert "<tr><td>3</td>" in (results / "grades.html").read_text(encoding="utf-8")
 
 

@@ -1,6 +1,7 @@
 """The same work gets the same points, however it is packed and whichever platform delivers it."""
 
 import json
+from importlib import import_module
 from pathlib import Path
 from random import Random
 from shutil import unpack_archive
@@ -14,6 +15,7 @@ from helpers.paths import ROOT
 from helpers.samples import sample
 from helpers.sandboxes import real_sandbox
 from helpers.seeds import seeds
+from solutions.exercises import IMPORTS
 
 from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
@@ -85,7 +87,7 @@ def test_figure_7_and_figure_8_both_count_in_canvas():
 
 
 @pytest.mark.slow
-def test_right_work_for_all_tasks_gets_full_points_everywhere(capsys):
+def test_right_work_for_all_tasks_gets_full_points_everywhere():
     """Where the grader finds the same files, it reuses the results, which keeps this cheap."""
     real_sandbox()
     questions, challenges = sample(QUESTIONS, every=12), sample(CHALLENGES, every=12)
@@ -97,7 +99,7 @@ def test_right_work_for_all_tasks_gets_full_points_everywhere(capsys):
     work["raft.py"] = (SOLUTIONS / "plain_raft.py").read_bytes()
     for number in exercises:
         rule = EXERCISES[number].rule
-        code = (SOLUTIONS / f"exercises/{rule}.py").read_text(encoding="utf-8")
+        code = IMPORTS + import_module(f"solutions.exercises.{rule}").SOURCE
         work[f"{number}_{rule}.ipynb"] = notebook(code)
     full = len(questions) + 10 * len(challenges) + 20 * len(exercises) + 20 * len(parts)
     remarks = set()
@@ -105,7 +107,8 @@ def test_right_work_for_all_tasks_gets_full_points_everywhere(capsys):
         for number, files in enumerate(packings(work)):
             row = grade(platform("hw", files), f"{platform.__name__}-{number}")
             assert (row["total"], row["status"]) == (str(full), ""), (platform, number)
-            remarks.add(capsys.readouterr().err)
+            page = Path("grades/grades.html").read_text(encoding="utf-8")
+            remarks.add(page.partition(">Points</h2>")[0])
     assert len(remarks) == 1
 
 

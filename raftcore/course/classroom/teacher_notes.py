@@ -84,7 +84,7 @@ def _titles(tasks: list[Task]) -> str:
 
 
 def _unused(book: Gradebook, assignment: Assignment, author: str) -> str:
-    """A sentence that names the files that no task has read, since the missing work may be there."""
+    """A sentence that names the files that no task has read, which may hold the work."""
     suffixes = {suffix for task in assignment.tasks for suffix in task.suffixes}
     paths = map(Path, book.unused_files(assignment, author))
     names = [path.name for path in paths if path.suffix not in suffixes and not is_hidden(path)]

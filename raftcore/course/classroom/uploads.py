@@ -514,7 +514,9 @@ def read_uploads(uploads: Sequence[Upload], scratch: Path) -> Submission:
             unique_name = f"{name}/{relative_name}" if is_name_taken else relative_name
             if relative_name not in EXCHANGE_FILES:
                 submission.files[unique_name] = file
-    _unpack_archives(submission, Unpacker(scratch))
+    unpacker = Unpacker(scratch)
+    _unpack_archives(submission, unpacker)
+    _unpack_inner_hand_ins(submission, unpacker)
     _note_ignored_files(submission)
     return submission
 
@@ -557,6 +559,19 @@ def _unpack_archives(submission: Submission, unpacker: Unpacker) -> None:
             submission.skipped |= merge_hand_in(submission.files, name, members)
         else:
             submission.files |= {f"{name}/{member}": file for member, file in members.items()}
+
+
+def _unpack_inner_hand_ins(submission: Submission, unpacker: Unpacker) -> None:
+    """Merge the ZIP file of a notebook's last cell, where a student has packed it again."""
+    for name in [name for name in submission.files if name.lower().endswith(".zip")]:
+        try:
+            folder = unpacker.unpack(submission.files[name])
+        except UnreadableArchive:
+            continue  # `_note_ignored_files` reports every archive that is left
+        if (folder / RECEIPT).is_file():
+            del submission.files[name]
+            members = files_in(folder, submission.skipped, f"{name}/")
+            submission.skipped |= merge_hand_in(submission.files, name, members)
 
 
 def _restore_names(files: Files, members: Files) -> None:

@@ -9,7 +9,7 @@ from shutil import unpack_archive
 import pytest
 from helpers.classes import QUESTION, answer, read_table, solve
 from helpers.downloads import ID, NAME, PLATFORMS, Work, hand_in, nbgrader, write_bytes
-from helpers.example_class import GRANTS_TWICE, VOTES_ONCE
+from helpers.example_class import GRANTS_TWICE, VOTES_ONCE, zipped
 from helpers.notebooks import write_notebook
 from helpers.paths import ROOT
 from helpers.samples import sample
@@ -60,7 +60,8 @@ def test_each_file_reaches_the_grader_once(platform, seed, tmp_path):
     names += ["exercise.ipynb", "exercise-1.ipynb", "exercise-2.ipynb", "predictions.json"]
     names += ["raft.py", "part-1.py", "part-2.py", "Übung.py"]
     work = {name: name.encode() for name in Random(seed).sample(names, 8)}
-    for number, files in enumerate(packings(work)):
+    whole_folder = {f"hw/{name}": contents for name, contents in packings(work)[-1].items()}
+    for number, files in enumerate([*packings(work), {"all.zip": zipped(whole_folder)}]):
         top = tmp_path / str(number)
         write_bytes(top, platform("hw", files))
         if (top / "hw.zip").exists():

@@ -50,8 +50,9 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
     for file in (file for file in files if file.suffix == ".json"):
         try:
             answers = load_answers(file)
-        except FileError:
-            unreadable_files.append(file.name)
+        except FileError as error:
+            cause = str(error).replace(str(file), "it")
+            unreadable_files.append(f"{file.name} ({cause})")
             continue
         saved_answers += [(file, answer) for answer in answers if answer.question == question]
         unknown_questions |= {answer.question for answer in answers} - QUESTIONS.keys()

@@ -45,3 +45,11 @@ def test_a_run_counts_by_its_seed_and_not_by_the_name_of_its_file(tmp_path: Path
     )
     assert (own.grade.points, own.counted, copied.grade.points) == (10, run.name, 0)
     assert damaged.name in copied.grade.first_difference
+
+
+def test_the_feedback_names_the_line_in_which_the_answers_are_damaged(tmp_path: Path) -> None:
+    file = answer(tmp_path, "ada")
+    file.write_bytes(file.read_bytes().replace(b"\n", b"\n<<<<<<< HEAD\n", 1))
+    feedback = grade_question((file,), QUESTION, "ada").grade.first_difference
+    assert "line 2" in feedback
+    assert str(tmp_path) not in feedback

@@ -35,6 +35,9 @@ GROUP_COLUMNS = ("group", "groups")
 UPLOAD_COLUMNS = (*ALL_ID_COLUMNS, *NAME_COLUMNS, "integration id", "section")
 """The columns by which a platform recognises its students."""
 
+CANVAS_COLUMNS = ("student", "lastname", "sis user id", "sis login id")
+"""The columns that show that a roster is from Canvas."""
+
 TEST_STUDENT = ("Student, Test", "Test Student")
 """The names under which Canvas lists the teacher's own trial account."""
 
@@ -96,8 +99,7 @@ def _is_student(student_id: str, row: Row) -> bool:
     name = cell_text(row, NAME_COLUMNS)
     columns = set(map(column_name, row))
     if name in TEST_STUDENT:
-        is_from_canvas = "student" in columns
-        return bool(student_id) and not is_from_canvas
+        return bool(student_id) and columns.isdisjoint(CANVAS_COLUMNS)
     if name.split() == ["Points", "Possible"]:
         return False
     # Without a known column of names, any cell could be a name.

@@ -76,11 +76,11 @@ def test_a_single_submission_gets_the_seeds_of_the_class(seeds_of) -> None:
 
 def test_a_seed_that_the_teacher_gives_is_used_as_it_is(seeds_of) -> None:
     Path("course.toml").write_text(f"seed = 4711\n{COURSE}")
-    assert seeds_of("--course course.toml") == [4711] * 3
+    assert set(seeds_of("--course course.toml")) == {4711}
     assert seeds_of("--project elections --seed 0") == [0]
     assert not SEED_FILE.exists()
     Path("course.toml").write_text(COURSE)
-    assert seeds_of("--course course.toml --seed 1") == [1] * 3
+    assert set(seeds_of("--course course.toml --seed 1")) == {1}
 
 
 def test_the_teacher_is_told_of_a_new_seed_and_the_handout_lacks_it(

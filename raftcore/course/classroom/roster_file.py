@@ -111,8 +111,8 @@ def _id_problem(student_id: str, id_column: str) -> str:
         return f"has no {id_column!r}; fill it in, or delete the line"
     if REFORMATTED_NUMBER.fullmatch(student_id):
         return (
-            f"has the id {student_id!r}, which a spreadsheet has reformatted; export the roster again, "
-            "and open that column as text"
+            f"has the id {student_id!r}, which a spreadsheet has reformatted; export the roster "
+            "again, and open that column as text"
         )
     if not FOLDER_NAME.fullmatch(student_id):
         return (

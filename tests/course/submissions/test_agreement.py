@@ -170,9 +170,9 @@ def command(tmp_path, monkeypatch) -> list[str]:
 def test_each_file_that_could_not_be_loaded_is_listed_with_the_name(command, capsys):
     real_sandbox()
     assert main(command) == 0
-    exercise, part = (line for line in capsys.readouterr().err.splitlines() if "Ada Love" in line)
-    assert "numpy" in exercise
-    assert "pandas" in part
+    [note] = (line for line in capsys.readouterr().err.splitlines() if "Ada Love" in line)
+    assert "numpy" in note
+    assert "pandas" in note
 
 
 ELSEWHERE = """

@@ -18,6 +18,8 @@ def switch_run(cluster: Cluster, target: Cluster) -> None:
     with old_run.lock, HANDLES_LOCK:
         cluster._simulation = new_run  # noqa: SLF001  private to this package
         new_run.pace = old_run.pace  # so that slow motion continues after an Undo
+        new_run.on_progress = old_run.on_progress  # it watches the user's cluster, not one run
+        old_run.on_progress = None
         remaining_clusters = [
             handle for handle in live_targets(old_run.relations.clusters) if handle is not cluster
         ]

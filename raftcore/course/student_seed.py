@@ -6,6 +6,14 @@ from unicodedata import normalize
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
 
+PLACEHOLDER = "your-id"
+"""What a handout's notebook has where the student writes their id."""
+
+
+def is_student_id(student: object) -> bool:
+    """Whether this is text or a number, and neither empty nor the placeholder."""
+    return type(student) in (str, int) and str(student).strip().casefold() not in ("", PLACEHOLDER)
+
 
 def student_seed(student: str | int, assignment: str | int) -> int:
     """Return a seed for this student and assignment, which is the same on every machine.
@@ -13,15 +21,17 @@ def student_seed(student: str | int, assignment: str | int) -> int:
     Case is ignored. So is the encoding of accents, which differs in folder names from macOS.
 
     Raises:
-        ConfigError: The name is missing.
+        ConfigError: The name is missing, or is the placeholder "your-id".
 
     Examples:
         >>> student_seed("ada", "lab 01")
         1493649129
     """
-    if type(student) not in (str, int) or not str(student).strip():
+    if not is_student_id(student):
         raise ConfigError(
-            f"{short_repr(student)} is not a student's name; write yours as text, such as 'ada'"
+            f"{short_repr(student)} is not a student's name or id. Write yours as your teacher has "
+            'it on the list of the class, such as student = "ada". Then run that cell and this one'
+            " again"
         )
     name = "\n".join(str(part).strip().casefold() for part in (assignment, student))
     encoded_name = normalize("NFC", name).encode(errors="surrogatepass")

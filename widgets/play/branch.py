@@ -5,6 +5,7 @@ several actions; Undo takes them back together. A recipe is a prepared run from 
 """
 
 from bisect import bisect_right
+from collections.abc import Sequence
 from contextlib import closing
 from typing import Self, cast
 
@@ -17,8 +18,10 @@ from raftcore.cluster.run_progress import RunProgress
 from raftcore.trace.diff import Cursor, Difference, advance_to_difference
 from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
+from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Acted, AnyEvent
+from raftcore.vocabulary.migrations.scenarios import without_pins
 from raftcore.vocabulary.scalars import int_argument
 from widgets.play.frame import BranchInfo
 from widgets.play.notable_events import NotableEvents
@@ -78,6 +81,9 @@ class Branch:
         self._indexed_count = 0
         self._newest_positions: list[int | None] = [None]
         """At index n, the position of the newest gesture among the first n requests."""
+        self._setup: Sequence[Action] = ()
+        self._setup_positions: set[int] = set()
+        """The positions of the actions of `_setup`, among the requests that have been indexed."""
         self.is_undo = False
         self.recipe = ""
         self.checker = RunChecker(run)
@@ -145,11 +151,16 @@ class Branch:
             self._is_named = True
         return self._title
 
-    def latest_gesture(self, at_ms: float) -> GestureActions | None:
+    def latest_gesture(self, at_ms: float, setup: Sequence[Action]) -> GestureActions | None:
         """Of the gestures up to this time, the one that was made last, if any.
 
-        A click is newer than the rest of a loaded scenario, although that happens later.
+        A click is newer than the rest of a loaded scenario, although that happens later. The
+        actions of a challenge's `setup` are not the user's, so they belong to no gesture.
         """
+        if setup is not self._setup:
+            self._setup = setup
+            self._setup_positions = set()
+            self._newest_positions = [None]
         requests = self.adapter.requested_actions
         count = bisect_right(requests, at_ms, key=lambda request: request.requested_ms)
         position = self._newest_position(count)
@@ -166,10 +177,25 @@ class Branch:
             newest = self._newest_positions[-1]
             begins_gesture = request.requested_ms == request.gesture.at_ms
             is_newer = newest is None or request.gesture.number >= requests[newest].gesture.number
-            if begins_gesture and is_newer and not request.is_void:
+            if self._is_setup(position):
+                self._setup_positions.add(position)
+            elif begins_gesture and is_newer and not request.is_void:
                 newest = position
             self._newest_positions.append(newest)
         return self._newest_positions[count]
+
+    def _is_setup(self, position: int) -> bool:
+        """Whether this request is the set-up's. The user may have repeated one of its actions."""
+        requests = self.adapter.requested_actions
+        action = without_pins(requests[position].action)
+        if requests[position].is_void or action not in self._setup:
+            return False
+        earlier_actions = [
+            without_pins(requests[earlier].action)
+            for earlier in self._setup_positions
+            if earlier < position
+        ]
+        return earlier_actions.count(action) < self._setup.count(action)
 
     def has_gesture(self, gesture: Gesture) -> bool:
         """Whether the gesture was made in this run or inherited, even if it was undone."""
@@ -187,7 +213,11 @@ class Branch:
         self._index_gestures()
         requests = self.adapter.requested_actions
         gesture = requests[position].gesture
-        positions = self._gesture_positions[gesture]
+        positions = [
+            index
+            for index in self._gesture_positions[gesture]
+            if index == position or index not in self._setup_positions
+        ]
         actions = [requests[index].action for index in positions if not requests[index].is_void]
         settings = set(map(slider_setting, actions))
         # Dragging a slider changes one setting many times, and only the last value is of interest.

@@ -8,13 +8,14 @@ Undo is a fork too: it leaves out a gesture, that is, all the actions of one cli
 
 import time
 from _thread import RLock
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from msgspec import Struct
 
 from raftcore.cluster.cluster import replay_to, simulation_of
 from raftcore.cluster.fork_point import has_same_past
 from raftcore.cluster.shared_run import changed_run_warning
+from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
 from widgets.play.branch import Branch, GestureActions
@@ -122,38 +123,39 @@ class ForkBuilder:
         )
 
 
-def _moment_to_undo(moments: tuple[RunMoment, ...]) -> RunMoment:
+def _moment_to_undo(moments: tuple[RunMoment, ...], setup: Sequence[Action]) -> RunMoment:
     """The moment of the selected run, or of the compared one if the last click was in that run."""
     selected = moments[0]
     compared = moments[-1]
     if compared is selected or compared.branch.cluster is None:
         return selected
-    right = compared.branch.latest_gesture(compared.at_ms)
+    right = compared.branch.latest_gesture(compared.at_ms, setup)
     if right is None or not right.gesture.is_click or selected.branch.has_gesture(right.gesture):
         return selected
-    left = selected.branch.latest_gesture(selected.at_ms)
+    left = selected.branch.latest_gesture(selected.at_ms, setup)
     return selected if left and left.gesture.number > right.gesture.number else compared
 
 
-def undo_text(moments: tuple[RunMoment, ...]) -> str:
+def undo_text(moments: tuple[RunMoment, ...], setup: Sequence[Action]) -> str:
     """What `undo_fork` would take back, or ""."""
-    moment = _moment_to_undo(moments)
+    moment = _moment_to_undo(moments, setup)
     is_live = moment.branch.seed is None
-    gesture = None if is_live else moment.branch.latest_gesture(moment.at_ms)
+    gesture = None if is_live else moment.branch.latest_gesture(moment.at_ms, setup)
     if gesture is None:
         return ""
     return gesture.text if moment is moments[0] else f"{gesture.text}, in the right-hand run"
 
 
-def undo_fork(moments: tuple[RunMoment, ...]) -> ForkBuilder:
+def undo_fork(moments: tuple[RunMoment, ...], setup: Sequence[Action]) -> ForkBuilder:
     """Begin a fork that leaves out the latest gesture of the runs shown, up to the moment shown.
 
-    The fork starts just before that gesture. Raises ControlError if there is none.
+    The fork starts just before that gesture. It never leaves out an action of a challenge's
+    `setup`. Raises ControlError if there is no gesture.
     """
-    moment = _moment_to_undo(moments)
+    moment = _moment_to_undo(moments, setup)
     if moment.branch.run.scenario.live:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
-    gesture = moment.branch.latest_gesture(moment.at_ms)
+    gesture = moment.branch.latest_gesture(moment.at_ms, setup)
     if gesture is None:
         raise ControlError("nothing has been done in this run yet")
     requests = moment.branch.adapter.requested_actions
@@ -188,10 +190,10 @@ class Forks:
         self._pending_before_fork = pending
         self.pending = None
 
-    def begin_undo(self, moments: tuple[RunMoment, ...]) -> None:
+    def begin_undo(self, moments: tuple[RunMoment, ...], setup: Sequence[Action]) -> None:
         """Begin the fork that takes back the latest gesture. Raises ControlError."""
         self.require_none()
-        self.builder = undo_fork(moments)
+        self.builder = undo_fork(moments, setup)
         self._pending_before_fork = self.pending
         self.pending = None
 

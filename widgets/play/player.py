@@ -38,6 +38,7 @@ from threading import current_thread, main_thread
 from raftcore import Cluster
 from raftcore.trace.handle import is_same_run
 from raftcore.trace.run import Run
+from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.times import is_later
@@ -145,6 +146,8 @@ class Player:
         self.clipboard = ClipboardText()
         self.challenge_of: Callable[[Scenario], str] = lambda _: ""
         """Returns the name of a scenario's challenge, or "", for the link that the user copies."""
+        self.setup: Sequence[Action] = ()
+        """A challenge's own actions, which Undo does not take back."""
 
         # Frames. The pacer comes last, because it calls `tick` at once.
         self._last_frame_inputs: tuple[tuple[RunMoment, ...], LabState] | None = None
@@ -385,13 +388,13 @@ class Player:
         Raises ControlError.
         """
         with self._lock:
-            self._forks.begin_undo(self.playhead.moments)
+            self._forks.begin_undo(self.playhead.moments, self.setup)
 
     def undo_now(self) -> None:
         """Take back the latest action up to the moment shown, and return when that is done."""
         with self._lock:
             self._forks.require_none()
-            builder = undo_fork(self.playhead.moments)
+            builder = undo_fork(self.playhead.moments, self.setup)
         builder.complete()
         with self._lock:
             self._add_fork(builder)
@@ -716,7 +719,7 @@ class Player:
             memory_warning=self._memory_warning,
             fork_prompt=self.fork_prompt,
             run_to_delete=self.run_to_delete,
-            undo_text=undo_text(moments),
+            undo_text=undo_text(moments, self.setup),
             story=self._introduction.story if self._introduction else self.story,
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,

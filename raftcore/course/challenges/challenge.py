@@ -14,7 +14,7 @@ from msgspec.structs import force_setattr
 
 from raftcore._support.arguments import takes_one_argument
 from raftcore._support.reprs import short_repr, summary
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
     Action,
@@ -37,6 +37,7 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import KeywordsOnly
+from raftcore.vocabulary.migrations.scenarios import without_pins
 from raftcore.vocabulary.migrations.tasks import start_task
 from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.scenario import Scenario
@@ -220,6 +221,9 @@ class Start:
         self.at_ms = cluster.now_ms
         self.position = len(cluster.trace)
         self.view = cluster.view
+        requests = simulation_of(cluster).requested_actions
+        self.setup = [without_pins(request.action) for request in requests if not request.is_void]
+        """The challenge's own actions, including those that it has scheduled for later."""
 
     def new_judge(self) -> Judge:
         """A judge for one attempt."""

@@ -5,7 +5,8 @@ The events in a saved run are only compared with the replay, so editing them ear
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.cluster.cluster import Cluster, replay_to, simulation_of
+from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, why_other_start
 from raftcore.course.challenges.catalogue import find_challenge
 from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
@@ -51,24 +52,10 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
     start = Start(spec, start_cluster)
     if why := why_other_start(start, scenario):
         return Judgement(why, over=True, differs=True)
-    # The replay stops before a forbidden action. That action ends the attempt anyway, and it may
-    # need custom rules that are not in the file.
-    forbidden_position = _first_forbidden_position(spec, scenario, len(start.scenario.actions))
-    end_ms = run.now_ms
-    if forbidden_position is not None:
-        end_ms = scenario.actions[forbidden_position].at_ms
-    end_ms = min(end_ms, start.at_ms + LIMIT_MS)
-    # A scenario has only the names of functions, so take them from the challenge's own cluster.
-    rulebook = simulation_of(start_cluster).world.rules
-    # The rulebook's key for the commands of all servers is None, but Cluster expects EVERY_SERVER.
-    commands = {server or EVERY_SERVER: verbs for server, verbs in rulebook.commands.items()}
+    end_ms, forbidden_position = _end_of_replay(run, start)
     try:
-        replay = Cluster.from_scenario(
-            scenario.until(end_ms, forbidden_position),
-            checks=False,
-            commands=commands,
-            invariants=rulebook.invariants,
-            workload=rulebook.programs or None,
+        replay = _begin_replay(
+            scenario.until(end_ms, forbidden_position), start_cluster, checks=False
         )
         attempt = Attempt(start, replay)
         judgement = _judge(attempt, replay, end_ms)
@@ -81,6 +68,42 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
     if judgement.solved or judgement.over or forbidden_position is None:
         return judgement
     return refuse(scenario.actions[forbidden_position], judgement)
+
+
+def continued_run(run: Run, challenge: ChallengeSpec) -> Cluster:
+    """A cluster that has repeated the part of an attempt that can count. Raises RaftLabError."""
+    start_cluster = challenge.start(run.scenario.seed)
+    end_ms, forbidden_position = _end_of_replay(run, Start(challenge, start_cluster))
+    scenario = run.scenario.until(end_ms, forbidden_position)
+    cluster = _begin_replay(scenario, start_cluster, checks=start_cluster.checks)
+    replay_to(cluster, end_ms)
+    return cluster
+
+
+def _end_of_replay(run: Run, start: Start) -> tuple[float, int | None]:
+    """The time at which a replay stops, and the position of the first forbidden action, if any.
+
+    It stops before a forbidden action. That action ends the attempt anyway, and it may need custom
+    rules that are not in the file.
+    """
+    scenario = run.scenario
+    position = _first_forbidden_position(start.challenge, scenario, len(start.scenario.actions))
+    end_ms = run.now_ms if position is None else scenario.actions[position].at_ms
+    return min(end_ms, start.at_ms + LIMIT_MS), position
+
+
+def _begin_replay(scenario: Scenario, start_cluster: Cluster, checks: CheckLevel) -> Cluster:
+    # A scenario has only the names of functions, so take them from the challenge's own cluster.
+    rulebook = simulation_of(start_cluster).world.rules
+    # The rulebook's key for the commands of all servers is None, but Cluster expects EVERY_SERVER.
+    commands = {server or EVERY_SERVER: verbs for server, verbs in rulebook.commands.items()}
+    return Cluster.from_scenario(
+        scenario,
+        checks=checks,
+        commands=commands,
+        invariants=rulebook.invariants,
+        workload=rulebook.programs or None,
+    )
 
 
 def _digest_before(run: Run, end_ms: float) -> str:

@@ -16,7 +16,7 @@ from raftcore.course.grading.report import Grade, Result
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.question import QUESTIONS
 from raftcore.course.predictions.saved_answers import FILE_NAME, SavedAnswer, load_answers
-from raftcore.course.student_seed import student_seed
+from raftcore.course.student_seed import is_student_id, student_seed
 from raftcore.course.submissions.outcome import Outcome
 from raftcore.vocabulary.errors import FileError
 
@@ -71,7 +71,8 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
             f"The answer is for a different situation, and names {short_repr(name)}."
             for name in sorted(names)
         ]
-        if student_seed(student, question) in {student_seed(name, question) for name in names}:
+        seeds = {student_seed(name, question) for name in names if is_student_id(name)}
+        if student_seed(student, question) in seeds:
             finding = "The answer has the right id, but is for a different situation."
             why = f"{finding} {ASK_TEACHER}"
             remarks = [f"{finding} {CAUSES}"]

@@ -1,5 +1,6 @@
 """Saves a student's answers to a file, and scores them by replaying each one's scenario."""
 
+from codecs import BOM_UTF8
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -150,7 +151,7 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
     checked_path = check_path(path)
     try:
         check_file_size(checked_path, "a file of answers", FORMAT.encode())
-        text = checked_path.read_bytes()
+        text = checked_path.read_bytes().removeprefix(BOM_UTF8)
     except FileNotFoundError:
         return ()
     try:

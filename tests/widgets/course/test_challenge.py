@@ -106,7 +106,9 @@ def test_an_action_that_is_taken_back_does_not_count(lab: Challenge) -> None:
 
 
 def test_what_was_done_before_the_start_ends_the_attempt(lab: Challenge) -> None:
-    lab.undo()  # the last action of the start itself
+    fork = lab.cluster.fork(lab.cluster.now_ms / 2)
+    fork.crash("S1")
+    lab.show(fork, fork.now_ms, playing=False)
     lab.cluster.run_for(1_000)
     assert str(panel(lab)["status"]) == Mentions("differs … challenge … start")
 

@@ -27,15 +27,18 @@ from widgets.views.svg import column
 class Challenge(Lab):
     """A lab for solving a challenge. It opens paused, with the goal and your progress at the top.
 
+    With `student`, it is homework: the best solution is saved in the current folder, in a file such
+    as Two-leaders.parquet, and the challenge reopens with it. Undo never takes back the set-up.
+
     Args:
         challenge: A name in `raftcore.course.CHALLENGES`, or your own `ChallengeSpec`.
         seed: Selects the variant, such as which server leads at first.
-        student: A student's name, which selects the variant instead of `seed`.
+        student: A student's id, which selects the variant instead of `seed`.
         attempt: An earlier attempt to continue, such as `Cluster.from_url(url)`.
         layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.
 
     Raises:
-        ConfigError: The name is unknown. The message lists the known ones.
+        ConfigError: The name is unknown, or the id is empty or the placeholder "your-id".
 
     Examples:
         In a notebook::
@@ -56,19 +59,31 @@ class Challenge(Lab):
         self._seed = seed if student is None else student_seed(student, spec.name)
         cluster = spec.start(self._seed)
         self._start = Start(spec, cluster)
-        super().__init__(cluster if attempt is None else attempt, playing=False, layout=layout)
+        self._student = "" if student is None else str(student)
+        self._saved_run = None
+        if student is not None:
+            # This imports pandas, which a challenge for practice does not need.
+            from raftcore.course.challenges.saved_run import SavedRun  # noqa: PLC0415
+
+            self._saved_run = SavedRun(self._start, self._seed)
+            cluster = self._saved_run.reopen() or cluster
+        run = cluster if attempt is None else attempt
+        super().__init__(run, playing=False, layout=layout)
+        if self._saved_run and isinstance(run, Cluster):
+            self._saved_run.watch(run)
 
     def _configure_player(self, player: Player) -> None:
         # Never show which entries will survive (their fates), as that gives several solutions away.
         player.hide_fates(inf)
         player.challenge_of = partial(_name_in_link, self._start)
+        player.setup = self._start.setup
 
     def _available_commands(self) -> tuple[str, ...] | None:
         actions = self._start.challenge.allowed
         return None if actions == ALL_ACTIONS else tuple(action.__name__ for action in actions)
 
     def _create_goals(self) -> list[View]:
-        self._panel = ChallengePanel(self._start, self._seed)
+        self._panel = ChallengePanel(self._start, self._seed, self._student, self._saved_run)
         return [self._panel]
 
     def _display_preface(self) -> None:
@@ -76,6 +91,8 @@ class Challenge(Lab):
         task = self._start.text(challenge.goal)
         if challenge.allowed_text:
             task += f" You may: {challenge.allowed_text}."
+        if self._student:
+            task += f" Your id is {self._student}."
         html = f"<p {NO_MATH}><b>{escape(challenge.name)}.</b> {escape(task)}</p>"
         display({"text/html": html, "text/plain": f"{challenge.name}. {task}"}, raw=True)
 

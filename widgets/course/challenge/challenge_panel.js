@@ -50,6 +50,7 @@ function makeDetails(opener, send) {
   const allowed = html("p", { class: "rl-soft" });
   const scoring = html("p", { class: "rl-soft" });
   const lesson = html("p", { class: "rl-lesson" });
+  const saving = html("p", { class: "rl-saving", role: "alert" });
   const hints = makeHints();
   const restartButton = button(CHALLENGE.again, {
     "data-do": "start-again",
@@ -60,19 +61,31 @@ function makeDetails(opener, send) {
     },
   });
   const buttons = html("div", { class: "rl-row" }, hints.button, restartButton);
-  const node = makePopover(opener, name, goal, allowed, scoring, lesson, buttons, hints.list);
+  const node = makePopover(
+    opener,
+    name,
+    saving,
+    goal,
+    allowed,
+    scoring,
+    lesson,
+    buttons,
+    hints.list,
+  );
   node.classList.add("rl-task");
 
   /** @param {ChallengeState} state */
   function update(state) {
     const hasNewLesson = state.lesson !== "" && lesson.textContent === "";
+    const hasNewProblem = state.is_unsaved && saving.textContent !== state.saving;
     setAttributes(name, { text: state.name });
+    setAttributes(saving, { text: state.saving, hidden: !state.saving });
     setAttributes(goal, { text: state.goal });
     setAttributes(allowed, { text: state.allowed });
     setAttributes(scoring, { text: state.scoring });
     setAttributes(lesson, { text: state.lesson });
     hints.update(state.hints, state.verdict !== "solved");
-    if (hasNewLesson && opener.checkVisibility()) node.showPopover();
+    if ((hasNewLesson || hasNewProblem) && opener.checkVisibility()) node.showPopover();
   }
 
   return { node, update };
@@ -107,11 +120,17 @@ function startChallengePanel(root, send) {
     title: CHALLENGE.openerAbout,
   });
   const details = makeDetails(opener, send);
-  root.append(text, opener, details.node);
+  const student = html("span", { class: "rl-student" });
+  const saved = html("b", { class: "rl-saved", role: "status" });
+  const homework = html("p", { class: "rl-homework" }, student, saved);
+  root.append(text, homework, opener, details.node);
 
   /** @param {ChallengeState} state */
   function update(state) {
-    setAttributes(root, { "data-verdict": state.verdict });
+    setAttributes(root, { "data-verdict": state.verdict, "data-unsaved": state.is_unsaved });
+    setAttributes(homework, { hidden: !state.student, title: state.saving });
+    setAttributes(student, { text: CHALLENGE.student(state.student), title: state.student });
+    setAttributes(saved, { text: state.saved });
     setAttributes(name, { text: state.name });
     setAttributes(goal, { text: state.goal });
     setAttributes(status, {

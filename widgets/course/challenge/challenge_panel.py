@@ -1,6 +1,6 @@
 """The panel of a challenge: the goal, the progress of the run that is shown, and hints."""
 
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
 from raftcore.course.challenges.attempt import Attempt, Judgement
 from raftcore.course.challenges.challenge import MAX_POINTS, MIN_POINTS, ChallengeSpec, Start
@@ -15,30 +15,59 @@ from widgets.play.player_commands import handle_request, show_from_start
 from widgets.views.base import View
 from widgets.views.svg import text_svg
 
+if TYPE_CHECKING:
+    from raftcore.course.challenges.saved_run import SavedRun
+
+RETRY_EVERY_S = 3
+"""How often a solution that could not be written is tried again."""
+
 
 class ChallengePanel(View):
     """Shows a challenge's goal and progress, and handles the command RestartChallenge.
 
-    Each run of the lab is a separate attempt, which is judged up to the moment shown.
+    Each run of the lab is a separate attempt, which is judged up to the moment shown. For
+    homework, it also shows the student's id and what is saved.
     """
 
     _esm = read_assets("js/dist/challenge_panel.js")
     _css = read_assets("course/challenge/challenge_panel.css")
 
-    def __init__(self, start: Start, seed: int) -> None:
+    def __init__(self, start: Start, seed: int, student: str, saved_run: "SavedRun | None") -> None:
         self._start = start
         self._seed = seed
+        self._student = student
+        self._saved_run = saved_run
+        self._offered_run: int | None = None
+        """The number of the latest solved run that was offered for saving."""
         self._attempts: dict[int, Attempt] = {}  # by the number of the run
         super().__init__()
 
+    def show(self, frame: Frame) -> None:
+        # A run that the lab's cluster did not solve itself, such as a fork, is only noticed here.
+        judgement = self._judgement(frame)
+        if self._saved_run and self._player and judgement.solved and frame.run != self._offered_run:
+            self._offered_run = frame.run
+            run = self._player.playhead.branch_numbered(frame.run).run
+            self._saved_run.offer(run, judgement.points)
+        super().show(frame)
+
+    def beat(self, count: int) -> None:
+        super().beat(count)
+        if self._saved_run and self._latest_frame:
+            if count % RETRY_EVERY_S == 0:
+                self._saved_run.retry()
+            if _saving_texts(self._saved_run) != (self.state["saved"], self.state["saving"]):
+                self._show_again()
+
     def inputs(self, frame: Frame) -> object:
-        return self._judgement(frame)
+        return self._judgement(frame), _saving_texts(self._saved_run)
 
     def view_state(self, frame: Frame) -> ChallengeState:
         start = self._start
         judgement = self._judgement(frame)
         challenge = start.challenge
         shows_allowed = challenge.allowed_text and not judgement.solved
+        saved, saving = _saving_texts(self._saved_run)
         return {
             "name": challenge.name,
             "goal": start.text(challenge.goal),
@@ -50,6 +79,10 @@ class ChallengePanel(View):
             "points": f"{judgement.points} of {MAX_POINTS} points" if judgement.solved else "",
             "lesson": challenge.lesson if judgement.solved else "",
             "verdict": _verdict(judgement),
+            "student": self._student,
+            "saved": saved,
+            "saving": saving,
+            "is_unsaved": bool(self._saved_run and self._saved_run.problem),
         }
 
     def _judgement(self, frame: Frame) -> Judgement:
@@ -82,8 +115,23 @@ class ChallengePanel(View):
 
     def static_svg(self, view: ClusterView) -> str:
         """The goal and the progress in the latest frame."""
-        parts = ("name", "goal", "allowed", "status", "actions", "points", "lesson")
+        parts = ("name", "goal", "allowed", "status", "actions", "points", "saved", "lesson")
         return text_svg(self.state[part] for part in parts if self.state.get(part))
+
+
+def _saving_texts(saved_run: "SavedRun | None") -> tuple[str, str]:
+    """What is saved: in a few words, and in full."""
+    if saved_run is None:
+        return "", ""
+    if saved_run.problem:
+        return "Not saved!", saved_run.problem
+    name = saved_run.file.name
+    if not saved_run.points:
+        return "", f"When you have solved it, the lab saves your run in {name}."
+    text = f"Your best run, with {saved_run.score}, is saved in {name}."
+    if saved_run.kept_name:
+        text += f" The file that had this name is now {saved_run.kept_name}."
+    return f"Saved: {saved_run.points} points", text
 
 
 def _verdict(judgement: Judgement) -> Literal["open", "solved", "over"]:

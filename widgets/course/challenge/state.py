@@ -7,6 +7,8 @@ class ChallengeState(TypedDict):
     """A challenge, and the progress of the run that is shown in it.
 
     `points` and `lesson` are "" until the challenge is solved, and `allowed` is "" afterwards.
+    `student` is the id, `saved` says in a few words what is saved, and `saving` says it in full.
+    These three are "" in a challenge for practice. `is_unsaved` means that saving has failed.
     """
 
     name: str
@@ -19,3 +21,7 @@ class ChallengeState(TypedDict):
     points: str
     lesson: str
     verdict: Literal["open", "solved", "over"]
+    student: str
+    saved: str
+    saving: str
+    is_unsaved: bool

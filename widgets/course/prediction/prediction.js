@@ -60,6 +60,7 @@ class Prediction {
     this.state = {
       question: "",
       seed: null,
+      student: "",
       facts: "",
       has_picture: false,
       kind: "choice",
@@ -75,6 +76,7 @@ class Prediction {
     /** The options chosen so far, in the order of the clicks. @type {string[]} */
     this.chosenOptions = [];
     this.title = html("h4");
+    this.student = html("span", { class: "rl-student rl-soft" });
     this.question = html("h3");
     this.facts = html("p", { class: "rl-facts" });
     this.hint = html("p", { class: "rl-soft" });
@@ -107,13 +109,14 @@ class Prediction {
     );
     this.actions = html("div", { class: "rl-row" }, this.replayButton, this.againButton);
     root.append(
+      this.student,
       this.title,
       this.question,
       this.facts,
       this.hint,
       this.form,
-      this.verdict,
       this.notice,
+      this.verdict,
       this.actions,
     );
   }
@@ -180,6 +183,10 @@ class Prediction {
     setAttributes(this.title, {
       text: state.has_picture ? PREDICTION.titleWithPicture : PREDICTION.title,
     });
+    setAttributes(this.student, {
+      text: PREDICTION.student(state.student),
+      hidden: !state.student,
+    });
     setAttributes(this.question, { text: state.question });
     setAttributes(this.options, { "aria-label": state.question });
     setAttributes(this.facts, { text: state.facts, hidden: !state.facts });
@@ -214,6 +221,7 @@ class Prediction {
     this.awaitsVerdict = false;
     this.actions.scrollIntoView({ block: "nearest" });
     this.verdict.scrollIntoView({ block: "nearest" });
+    if (this.state.notice) this.notice.scrollIntoView({ block: "nearest" });
   }
 
   /**

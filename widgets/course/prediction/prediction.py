@@ -20,8 +20,9 @@ KINDS: Mapping[type, AnswerKind] = {
 class PredictionView(View):
     """Shows a prediction, and sends the commands CommitAnswer, ShowContinuation and AskAgain.
 
-    `notice` says why the latest command failed, or is "". `has_picture` says whether the question's
-    cluster is drawn above the question.
+    `notice` says why the latest command failed, or is "". `save_problem` says why the answer is not
+    saved, and stays as long as the answer does. `has_picture` says whether the question's cluster
+    is drawn above the question.
     """
 
     _esm = read_assets("js/dist/prediction.js")
@@ -29,12 +30,14 @@ class PredictionView(View):
 
     prediction: Prediction
     notice = ""
+    save_problem = ""
     has_picture = False
 
     def ask(self, prediction: Prediction, notice: str, has_picture: bool) -> None:
         self.has_picture = has_picture
         self.prediction = prediction
         self.notice = notice
+        self.save_problem = ""
         self.update_state()
 
     def update_state(self) -> None:
@@ -47,6 +50,7 @@ class PredictionView(View):
         return {
             "question": prediction.question.text,
             "seed": prediction.seed,
+            "student": prediction.student,
             "facts": answer.facts,
             "has_picture": self.has_picture,
             "kind": KINDS[type(answer)],
@@ -55,7 +59,7 @@ class PredictionView(View):
             "given": list(given_answer) if isinstance(given_answer, tuple) else given_answer,
             "verdict": verdict_state(prediction, answer) if given_answer is not None else None,
             "can_show": prediction.run.now_ms > prediction.at_ms,
-            "notice": self.notice,
+            "notice": f"{self.save_problem} {self.notice}".strip(),
         }
 
     def view_state(self, frame: Frame) -> PredictionState:

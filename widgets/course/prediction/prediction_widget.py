@@ -10,7 +10,7 @@ from raftcore import Cluster
 from raftcore.cluster.run_switching import separate_cluster
 from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
-from raftcore.vocabulary.errors import RaftLabError
+from raftcore.vocabulary.errors import FileError, RaftLabError
 from raftcore.vocabulary.public import public_class
 from widgets.course.prediction.continuation import continuation_story
 from widgets.course.prediction.prediction import PredictionView
@@ -90,9 +90,7 @@ class PredictionWidget(Unsendable, VBox):
         try:
             match command:
                 case {"type": "CommitAnswer", "given": given}:
-                    self.prediction.commit(given)
-                    self._hide_fates_until_answered()
-                    save_answer(self._file, self.prediction, self._cell or "")
+                    self._commit(given)
                 case {"type": "ShowContinuation"}:
                     self.show_continuation()
                 case {"type": "AskAgain"} if self.prediction.seed is not None:
@@ -102,6 +100,23 @@ class PredictionWidget(Unsendable, VBox):
         except (RaftLabError, OSError) as error:
             self._view.notice = str(error)
         self._view.update_state()
+
+    def _commit(self, given: object) -> None:
+        """Judge the answer and save it. Raises ConfigError and ControlError."""
+        cell = self._cell or ""
+        if self.prediction.student and self.prediction.given is None:
+            # The question may be open twice, and a student's first answer counts.
+            prediction, _ = _with_saved_answer(self.prediction, self._file, cell)
+            if prediction.given is not None:
+                self.prediction = self._view.prediction = prediction
+                self._view.notice = "You have answered this before, and your first answer counts."
+                return
+        self.prediction.commit(given)
+        self._hide_fates_until_answered()
+        try:
+            save_answer(self._file, self.prediction, cell)
+        except (RaftLabError, OSError) as error:
+            self._view.save_problem = f"This answer is not saved. {_file_advice(error)}"
 
     def show_continuation(self) -> None:
         """Play how the run continues, as a story below the question.
@@ -163,14 +178,24 @@ def _lab_showing(cluster: Cluster | None) -> Lab | None:
     return None
 
 
+def _file_advice(error: Exception) -> str:
+    """Why the file of answers can't be used, and what to do."""
+    remedy = "Fix that"
+    if isinstance(error, FileError):
+        remedy = f"Restore {FILE_NAME} from a copy, or rename it and answer all questions anew"
+    return f"{error}. {remedy}. Then run this cell again, and answer."
+
+
 def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[Prediction, str]:
     """Restore a saved answer, if any. Also returns why that failed, or ""."""
     try:
-        saved_answer = next(
-            (answer for answer in load_answers(file) if answer.answers(prediction, cell)), None
-        )
-        if saved_answer is None:
-            return prediction, ""
+        answers = load_answers(file)
+    except (RaftLabError, OSError) as error:
+        return prediction, f"Your answer can't be saved. {_file_advice(error)}"
+    saved_answer = next((answer for answer in answers if answer.answers(prediction, cell)), None)
+    if saved_answer is None:
+        return prediction, ""
+    try:
         # If the saved answer was given for another run or moment, show that situation again.
         if (saved_answer.at_ms, saved_answer.scenario) != (prediction.at_ms, prediction.scenario):
             return saved_answer.restore(), ""
@@ -192,13 +217,14 @@ class Predict:
         cluster: The cluster to ask about, as it is now. A lab that plays it pauses, so that it does
             not reveal the answer. By default, the question creates its own cluster.
         seed: The seed for the question's own cluster. The default is 1.
-        student: A student's name, from which the seed is derived.
+        student: A student's id, from which the seed is derived.
 
     Returns:
         The widget with the question.
 
     Raises:
-        ConfigError: The question is unknown, or the arguments conflict.
+        ConfigError: The question is unknown, the arguments conflict, or the id is empty or the
+            placeholder "your-id".
         ControlError: The cluster is not in the situation that the question needs.
 
     Examples:

@@ -19,6 +19,7 @@ class PredictionState(TypedDict):
 
     Attributes:
         seed: None if the question is about a cluster that the user gave.
+        student: The id from which the situation was made, or "".
         facts: Information that the picture lacks.
         has_picture: Whether the cluster is drawn above the question.
         unit: The unit of a numeric answer.
@@ -28,6 +29,7 @@ class PredictionState(TypedDict):
 
     question: str
     seed: int | None
+    student: str
     facts: str
     has_picture: bool
     kind: AnswerKind

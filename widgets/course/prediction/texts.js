@@ -3,6 +3,7 @@
 export const PREDICTION = {
   title: "Predict",
   titleWithPicture: "Predict: about the cluster above, not the lab's",
+  student: (/** @type {string} */ id) => `id: ${id}`,
   answer: "Answer",
   show: "Show it",
   again: "Another one",

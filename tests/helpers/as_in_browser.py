@@ -41,7 +41,7 @@ async def failures(shell: Any, notebook: str) -> AsyncIterator[tuple[int, str]]:
     shell._showtraceback = lambda _kind, _error, lines: shown.extend(lines)
     part = 0
     for cell in json.loads(notebook)["cells"]:
-        source = "".join(cell["source"])
+        source = "".join(cell["source"]).replace("your-id", "ada")
         if cell["cell_type"] == "code":
             await shell.run_cell_async(source, transformed_cell=shell.transform_cell(source))
             if shown:

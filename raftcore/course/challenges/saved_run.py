@@ -5,7 +5,6 @@ or if it earns none. Anything else under its name, such as a run with another id
 is renamed first. A renamed solution gets the name back when its id is used again.
 """
 
-import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import count
@@ -101,7 +100,7 @@ class SavedRun:
 
     def retry(self) -> None:
         """Save the best solution again, if writing it failed or its file is gone."""
-        is_saved = self.points >= self._solution_points and os.path.exists(self.file)  # noqa: PTH110  never raises
+        is_saved = self.points >= self._solution_points and self.file.is_file()
         if self._solution is not None and not is_saved:
             self.offer(self._solution, self._solution_points)
 
@@ -126,7 +125,9 @@ class SavedRun:
                 outcome = f"Your solution is saved in {name}, with {self.score}."
             else:
                 verb = f"was saved in {name}, but" if is_written else "was not saved, since it"
-                outcome = f"This run {verb} does not solve the challenge. {judgement.text}"
+                outcome = (
+                    f"This run {verb} does not solve the challenge. {judgement.text.rstrip('.')}."
+                )
         print(outcome)  # noqa: T201  the student's cell must say what it did
 
     @property

@@ -115,13 +115,15 @@ def test_undo_takes_back_the_students_actions_and_never_the_setup(name: str) -> 
     with Challenge(name, student="ada") as lab:
         undo_everything(lab)
         CHALLENGES[name].solution(lab.cluster)
-        link = lab.cluster.to_url("https://example.org/")
+        is_linkable = not start.scenario.commands  # a link can't carry a challenge's own commands
+        link = lab.cluster.to_url("https://example.org/") if is_linkable else ""
         undo_everything(lab)
     with Challenge(name, student="ada") as lab:
         assert panel(lab)["points"] == "10 of 10 points"
         undo_everything(lab)
-    with Challenge(name, start.scenario.seed, attempt=Cluster.from_url(link)) as lab:
-        undo_everything(lab)
+    if link:
+        with Challenge(name, start.scenario.seed, attempt=Cluster.from_url(link)) as lab:
+            undo_everything(lab)
 
 
 def test_the_panel_shows_the_id_and_what_is_saved(lab: Challenge) -> None:

@@ -10,6 +10,8 @@ import nbformat
 from nbclient import NotebookClient
 from nbformat import NotebookNode
 
+from raftcore.course.student_seed import PLACEHOLDER
+
 FOR_STUDENTS_TO_SOLVE = ("exercises", "project")
 FEWER_RUNS = "RUNS = max(RUNS // 10, 2)  # only in this draft of the site"
 
@@ -29,7 +31,11 @@ def execute(file: Path) -> NotebookNode:
         for cell in cells:
             cell.source = re.sub(r"(?m)^RUNS = .*", rf"\g<0>\n{FEWER_RUNS}", cell.source)
     running = nbformat.v4.new_notebook()
-    running.cells = [nbformat.v4.new_code_cell("%load_ext tools.site.stills"), *cells]
+    running.cells = [nbformat.v4.new_code_cell("%load_ext tools.site.stills")]
+    for cell in cells:
+        running.cells.append(cell)
+        if PLACEHOLDER in cell.source:  # questions refuse it, but the page must still show it
+            running.cells.append(nbformat.v4.new_code_cell('student = "ada"'))
     with TemporaryDirectory() as folder:
         for starter in file.parent.glob("*.py"):
             shutil.copy(starter, folder)

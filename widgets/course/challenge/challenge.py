@@ -63,7 +63,7 @@ class Challenge(Lab):
         self._saved_run = None
         if student is not None:
             # This imports pandas, which a challenge for practice does not need.
-            from raftcore.course.challenges.saved_run import SavedRun  # noqa: PLC0415
+            from raftcore.course.classroom.saved_run import SavedRun  # noqa: PLC0415
 
             self._saved_run = SavedRun(self._start, self._seed)
             cluster = self._saved_run.reopen() or cluster

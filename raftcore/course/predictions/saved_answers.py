@@ -1,6 +1,6 @@
 """Saves a student's answers to a file, and scores them by replaying each one's scenario."""
 
-from codecs import BOM_UTF8
+import json
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -151,10 +151,12 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
     checked_path = check_path(path)
     try:
         check_file_size(checked_path, "a file of answers", FORMAT.encode())
-        text = checked_path.read_bytes().removeprefix(BOM_UTF8)
+        contents = checked_path.read_bytes()
     except FileNotFoundError:
         return ()
     try:
+        # Unlike msgspec, json accepts a byte order mark, and names the line of a syntax error.
+        text = json.dumps(json.loads(contents))
         file = msgspec.json.decode(text, type=AnswerFile)
         holders = msgspec.json.decode(text, type=_SettingsOfAnswers).answers
         answers = []
@@ -164,7 +166,7 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
             )
             check_scenario(scenario)
             answers.append(msgspec.structs.replace(answer, scenario=scenario))
-    except (*UNREADABLE, RaftLabError) as error:
+    except (*UNREADABLE, ValueError, RaftLabError) as error:
         raise FileError(
             f"{path} does not contain answers to predictions, or is damaged: {shortened(error)}"
         ) from None

@@ -4,8 +4,9 @@ The lab calls a user's code through `Capture.call`. What such a "captured call" 
 so that the run can record it. The output is also shown as usual, and a breakpoint stops as usual,
 unless the call is `unattended`, which means that nobody is watching, as during a replay.
 
-All threads share `sys.stdout`, `sys.stderr` and the functions that stop at a breakpoint. These are
-replaced only during a captured call, by stand-ins that pass on everything from other threads.
+All threads share `sys.stdout`, `sys.stderr`, the method that writes a log line to a stream, and the
+functions that stop at a breakpoint. These are replaced only during a captured call, by stand-ins
+that pass on everything from other threads.
 """
 
 import sys
@@ -14,6 +15,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
+from logging import LogRecord, StreamHandler
 from threading import Lock, get_ident
 from types import MethodType
 from typing import Any, TypeVar
@@ -107,7 +109,7 @@ def call_unattended(function: Callable[..., Result], *arguments: Any) -> Result:
 
 
 class _StandIn:
-    """Takes the place of an attribute of `sys` or `Bdb`.
+    """Takes the place of an attribute of `sys`, `StreamHandler` or `Bdb`.
 
     A stand-in always wraps the same original. So it does no harm if another thread saves the
     stand-in and puts it back later, as `redirect_stdout` does.
@@ -143,6 +145,33 @@ class _Stream(_StandIn):
         return getattr(self.original, name)
 
 
+class _LogWriter(_StandIn):
+    """Replaces `StreamHandler.emit`, so that log lines for the console pass through a `_Stream`.
+
+    A handler keeps the stream that it was made with, so replacing `sys.stderr` does not reach it.
+    """
+
+    def __call__(self, handler: "StreamHandler[Any]", record: LogRecord) -> None:
+        stream = handler.stream
+        if get_ident() not in _captures or not _is_console(stream):
+            self.original(handler, record)
+            return
+        try:
+            handler.stream = _Stream(stream)  # logging holds the handler's lock during this call
+            self.original(handler, record)
+        finally:
+            handler.stream = stream
+
+    def __get__(self, handler: "StreamHandler[Any] | None", _owner: type) -> Any:
+        return self if handler is None else MethodType(self, handler)
+
+
+def _is_console(stream: object) -> bool:
+    """Whether this is one of the standard streams themselves, rather than a file or a stand-in."""
+    originals = [each.original for each in (sys.stdout, sys.stderr) if isinstance(each, _Stream)]
+    return stream in (*originals, sys.__stdout__, sys.__stderr__)
+
+
 class _BreakpointHook(_StandIn):
     """Replaces a function that stops at a breakpoint, and does nothing in an unattended call."""
 
@@ -168,6 +197,7 @@ def _is_muted() -> bool:
 _STAND_IN_TYPES: tuple[tuple[object, str, type[_StandIn]], ...] = (
     (sys, "stdout", _Stream),
     (sys, "stderr", _Stream),
+    (StreamHandler, "emit", _LogWriter),
     (sys, "breakpointhook", _BreakpointHook),
     *((Bdb, name, _BreakpointHook) for name in _PDB_HOOKS),
 )
@@ -176,7 +206,7 @@ _STAND_IN_TYPES: tuple[tuple[object, str, type[_StandIn]], ...] = (
 _captures: dict[int, Capture] = {}
 """The innermost capture of each thread that is in a captured call."""
 
-_recent_stand_ins: deque[_StandIn] = deque(maxlen=12)
+_recent_stand_ins: deque[_StandIn] = deque(maxlen=14)
 """Keeps stand-ins alive: Python 3.11 crashes if a stream is freed while a thread prints to it."""
 
 _lock = Lock()

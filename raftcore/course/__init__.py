@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.challenges.challenge import GoalMissed
-from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
+from raftcore.course.classroom.autograder_checks import autograde, check_criterion, check_part
 from raftcore.course.exams.answer import Possibility, can_arise
 from raftcore.course.exams.rule_changes import Consequence, what_breaks
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report
@@ -50,6 +50,7 @@ __all__ = [
     "Possibility",
     "Report",
     "Several",
+    "autograde",
     "can_arise",
     "check_criterion",
     "check_part",

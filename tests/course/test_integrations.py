@@ -9,12 +9,14 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 from zipfile import ZipFile
 
 import pytest
 from helpers.paths import ROOT
+from helpers.student_habits import SOLUTIONS, with_habits
 
 from raftcore._support.lab_files import LABS
 
@@ -150,8 +152,69 @@ def test_otter_grades_in_a_fresh_process_with_partial_credit(tmp_path: Path) -> 
             json.dumps(answered(tmp_path / "made" / "student" / "01.ipynb", answer))
         )
         run("otter", "run", "--autograder", autograder, "submission.ipynb", folder=tmp_path)
-        results = json.loads((tmp_path / "results.json").read_text())
-        assert sum(test.get("score", 0) for test in results["tests"]) == points
+        assert otter_points(tmp_path / "results.json") == points
+
+
+FIRST_EXERCISE = LABS / "exercises/01_answer_request_vote.ipynb"
+STUDENT_SOLUTIONS = {
+    "right": "as in Figure 2",
+    "capped": "compares only the last terms",
+    "halved": "misspells a method",
+}
+
+
+def our_points(submission: Path) -> int:
+    command = sys.executable, "-m", "raftcore", "grade", submission, "--exercise", "01"
+    output = subprocess.check_output([*command, "--one", "gradescope", "--no-isolation"])
+    return int(json.loads(output)["score"])
+
+
+def hand_in(handout: Path, student: str, file: Path) -> None:
+    notebook = with_habits(json.loads(handout.read_bytes()), SOLUTIONS[STUDENT_SOLUTIONS[student]])
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(json.dumps(notebook))
+
+
+def test_nbgrader_gives_our_points_despite_students_habits(tmp_path: Path) -> None:
+    (tmp_path / "nbgrader_config.py").write_text(nbgrader_config())
+    words = "--for", "nbgrader", "--output", "source/one/01.ipynb"
+    run("python", "-m", "raftcore", "assignment", FIRST_EXERCISE, *words, folder=tmp_path)
+    run("nbgrader", "generate_assignment", "one", folder=tmp_path)
+    points = {}
+    for student in STUDENT_SOLUTIONS:
+        file = tmp_path / "submitted" / student / "one/01.ipynb"
+        hand_in(tmp_path / "release/one/01.ipynb", student, file)
+        points[student] = our_points(file)
+    run("nbgrader", "autograde", "one", folder=tmp_path)
+    run("nbgrader", "export", folder=tmp_path)
+    with (tmp_path / "grades.csv").open(newline="") as table:
+        assert {row["student_id"]: float(row["score"]) for row in csv.DictReader(table)} == points
+    assert (points["right"], points["capped"]) == (20, 12)
+
+
+def test_otter_gives_our_points_whatever_the_file_is_called(tmp_path: Path) -> None:
+    words = "--for", "otter", "--output", "01.ipynb"
+    run("python", "-m", "raftcore", "assignment", FIRST_EXERCISE, *words, folder=tmp_path)
+    run("otter", "assign", "--no-run-tests", "01.ipynb", "made", folder=tmp_path)
+    [autograder] = (tmp_path / "made" / "autograder").glob("*.zip")
+    points = {}
+    for student in STUDENT_SOLUTIONS:
+        file = tmp_path / "submitted" / f"{student}.ipynb"
+        hand_in(tmp_path / "made/student/01.ipynb", student, file)
+        points[student] = our_points(file)
+    assert (points["right"], points["capped"]) == (20, 12)
+
+    run("otter", "run", "--autograder", autograder, "submitted/right.ipynb", folder=tmp_path)
+    assert otter_points(tmp_path / "results.json") == 20
+
+    guide = (ROOT / "docs/teach/autograders.md").read_text(encoding="utf-8")
+    [loop] = re.findall(r"(?s)mkdir results.*?done", guide)
+    run("bash", "-c", loop, folder=tmp_path)
+    assert {file.stem: otter_points(file) for file in tmp_path.glob("results/*")} == points
+
+
+def otter_points(file: Path) -> float:
+    return float(sum(test.get("score", 0) for test in json.loads(file.read_bytes())["tests"]))
 
 
 PART = LABS / "project/01_elections.ipynb"
@@ -167,7 +230,8 @@ def test_nbgrader_grades_raft_py(tmp_path: Path) -> None:
     for raft, points in RAFTS.items():
         submitted = tmp_path / "submitted" / f"with{points}" / "part"
         shutil.copytree(tmp_path / "release" / "part", submitted)
-        shutil.copy(raft, submitted / "raft.py")
+        logging = "import logging\nlogging.basicConfig()\nlogging.warning('loaded')\n"
+        (submitted / "raft.py").write_text(raft.read_text("utf-8") + logging, "utf-8")
     run("nbgrader", "autograde", "part", folder=tmp_path)
     run("nbgrader", "export", folder=tmp_path)
     with (tmp_path / "grades.csv").open(newline="") as file:
@@ -185,5 +249,4 @@ def test_otter_grades_raft_py_in_an_archive(tmp_path: Path) -> None:
             archive.write(tmp_path / "made" / "student" / "01.ipynb", "01.ipynb")
             archive.write(raft, "raft.py")
         run("otter", "run", "--autograder", autograder, "submission.zip", folder=tmp_path)
-        results = json.loads((tmp_path / "results.json").read_text())
-        assert sum(test.get("score", 0) for test in results["tests"]) == points
+        assert otter_points(tmp_path / "results.json") == points

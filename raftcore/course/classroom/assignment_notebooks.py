@@ -1,26 +1,21 @@
 """Converts an exercise or project notebook to a source notebook for nbgrader or Otter-Grader.
 
-Both tools give points for each criterion. For the project they grade the file raft.py beside the
-notebook. Notebooks are dictionaries, as in their JSON files.
+The cells that grade call the functions of `autograder_checks`. For the project they grade the file
+raft.py beside the notebook. Notebooks are dictionaries, as in their JSON files.
 """
 
 import ast
 import re
 from collections.abc import Callable, Iterator
 from copy import deepcopy
-from functools import cache
-from pathlib import Path
 from typing import Any
 
 from raftcore.course import project
+from raftcore.course.classroom.autograder_checks import PROJECT_FILE
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
-from raftcore.course.grading.grade import grade, no_points
-from raftcore.course.grading.report import Grade, Result
+from raftcore.course.grading.grade import no_points
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.public import public_function
-
-PROJECT_FILE = "raft.py"
 
 
 def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
@@ -29,15 +24,14 @@ def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     if part_and_position := _find_part(source_notebook):
         part, grading_position = part_and_position
         max_points = project.MAX_POINTS
-        imports = "grade_project, load_raft"
-        grading_line = f'report = grade_project(load_raft("{PROJECT_FILE}"), "{part}")\n'
+        arguments = f'"{part}"'
     else:
         exercise, position = _find_answer(source_notebook)
         answer_cell = source_notebook["cells"][position]
         answer_cell["source"] = _with_solution_region("".join(answer_cell["source"]), exercise.rule)
         answer_cell["metadata"]["nbgrader"] = _nbgrader_cell("answer", solution=True)
         max_points = no_points(exercise, "").max_points
-        imports = "grade"
+        arguments = f'"{exercise.rule}", globals()'
         grading_line = f"report = grade({exercise.rule}={exercise.rule})\n"
         sources = ["".join(cell["source"]) for cell in source_notebook["cells"]]
         # If the notebook has no grading cell, the new one goes at the end.
@@ -47,7 +41,8 @@ def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
         )
     points_cell = new_cell(
         "code",
-        f"from raftcore.course import {imports}\n\n{grading_line}print(report)\nreport.points",
+        "from raftcore.course import autograde\n\n"
+        f"report = autograde({arguments})\nprint(report)\nreport.points",
     )
     metadata = _nbgrader_cell("points", solution=False)
     points_cell["metadata"]["nbgrader"] = metadata | {"points": max_points}
@@ -93,18 +88,16 @@ def _with_solution_region(text: str, rule: str) -> str:
 
 
 def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
-    """The master notebook for `otter assign`, with a test for each criterion.
-
-    Raises ConfigError.
-    """
+    """The master notebook for `otter assign`, with its tests. Raises ConfigError."""
     master_notebook = deepcopy(notebook)
     if part_and_position := _find_part(master_notebook):
         part, position = part_and_position
         name = f"project_{part}"
         criteria = project.no_points(part, "").criteria
-        parameter = ""
-        check = "check_part"
-        arguments = f'"{part}"'
+        tests = [
+            _otter_test(f"{number}()", "check_part", f'{number}, "{part}"', criterion.max_points)
+            for number, criterion in enumerate(criteria)
+        ]
         master_notebook["cells"][position] = new_cell(
             "code", f"# The next cell grades {PROJECT_FILE}."
         )
@@ -112,22 +105,24 @@ def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
         exercise, position = _find_answer(master_notebook)
         name = f"exercise_{exercise.number}"
         criteria = no_points(exercise, "").criteria
-        parameter = exercise.rule
-        check = "check_criterion"
-        arguments = f"{parameter}={parameter}"
+        rule = exercise.rule
+        # A test passes or fails as a whole, but a criterion of an exercise may count in part.
+        tests = [
+            _otter_test(
+                f"{number}_point_{point}({rule})",
+                "check_criterion",
+                f"{number}, point={point}, {rule}={rule}",
+                points=1,
+            )
+            for number, criterion in enumerate(criteria)
+            for point in range(1, criterion.max_points + 1)
+        ]
     config = (
         f"# ASSIGNMENT CONFIG\nname: {name}\ninit_cell: true\nexport_cell: false\n"
         "generate: true\ntests:\n    ok_format: false"
     )
     points = sum(criterion.max_points for criterion in criteria)
     question_header = f"# BEGIN QUESTION\nname: {name}\npoints: {points}"
-    tests = (
-        f'""" # BEGIN TEST CONFIG\npoints: {criterion.max_points}\n""" # END TEST CONFIG\n'
-        f"def test_criterion_{number}({parameter}):\n"
-        f"    from raftcore.course import {check}\n"
-        f"    {check}({number}, {arguments})"
-        for number, criterion in enumerate(criteria)
-    )
     master_notebook["cells"][position : position + 1] = [
         new_cell("raw", question_header),
         master_notebook["cells"][position],
@@ -140,71 +135,14 @@ def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     return _with_cell_ids(master_notebook)
 
 
-@public_function
-def check_criterion(number: int, **solution: Callable[..., Any]) -> None:
-    """Assert one criterion of an exercise, in a test cell for nbgrader or Otter.
-
-    Args:
-        number: The criterion's position in the report, from 0.
-        **solution: The student's function, under the name of its rule.
-
-    Raises:
-        AssertionError: The function gets no points for this criterion, or is unsafe and would
-            exceed its cap with them.
-    """
-    ((rule, function),) = solution.items()
-    overall_grade = _cached_grade(rule, function).with_path_in_criterion()
-    criterion = overall_grade.criteria[number]
-    _require_points(criterion)
-    if criterion in _criteria_above_cap(overall_grade):
-        raise AssertionError(
-            f"{criterion.name}: this is right, but not counted. {overall_grade.why_unsafe}"
-        )
-
-
-def _criteria_above_cap(overall_grade: Grade) -> Iterator[Result]:
-    """The criteria that are met, but whose points exceed the cap for an unsafe function.
-
-    A function that breaks Raft's safety gets only a limited total, the cap, whichever criteria it
-    meets. Otter simply adds up the tests that pass, so the tests beyond the cap must fail.
-    """
-    points_left = overall_grade.points
-    for criterion in sorted(overall_grade.criteria, key=lambda result: -result.points):
-        if criterion.points > points_left:
-            yield criterion
-        else:
-            points_left -= criterion.points
-
-
-@public_function
-def check_part(number: int, part: str) -> None:
-    """Assert one criterion of the project in raft.py, in a test cell for nbgrader or Otter.
-
-    Args:
-        number: The criterion's position in the report, from 0.
-        part: "elections", "replication", "persistence" or "snapshots".
-
-    Raises:
-        AssertionError: The file gets no points for this criterion.
-    """
-    _require_points(_cached_part_grade(part, Path(PROJECT_FILE).read_bytes()).criteria[number])
-
-
-def _require_points(criterion: Result) -> None:
-    if criterion.points < criterion.max_points:
-        raise AssertionError(f"{criterion.name}: {criterion.text}")
-
-
-@cache
-def _cached_part_grade(part: str, _source: bytes) -> Grade:
-    """Grade a part, cached. `_source` is in the cache key, so an edited file is graded again."""
-    # Use one core, since worker processes would run Otter's own script again.
-    return project.grade_part(project.load_raft(PROJECT_FILE), part, cores=1).grade
-
-
-@cache
-def _cached_grade(rule: str, function: Callable[..., Any]) -> Grade:
-    return grade(**{rule: function}).grade
+def _otter_test(signature: str, check: str, arguments: str, points: int) -> str:
+    """The text of a test cell that calls `check`. `signature` is the end of the test's own."""
+    return (
+        f'""" # BEGIN TEST CONFIG\npoints: {points}\n""" # END TEST CONFIG\n'
+        f"def test_criterion_{signature}:\n"
+        f"    from raftcore.course import {check}\n"
+        f"    {check}({arguments})"
+    )
 
 
 def _find_part(notebook: dict[str, Any]) -> tuple[str, int] | None:

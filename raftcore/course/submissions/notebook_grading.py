@@ -41,13 +41,25 @@ def grade(seed: int | None = None, **solution: Callable[..., Any]) -> grading.Re
     return report
 
 
-def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) -> None:
-    """Raise NotFound if the teacher's grading would miss the function, or refuse its imports."""
+def executed_cells() -> list[str]:
+    """The text of each cell that has run in this kernel, in order; none outside a notebook."""
+    shell = _shell()
+    return shell.history_manager.input_hist_raw if shell else []
+
+
+def _shell() -> Any:
     # Don't import IPython: if it is not loaded already, this is not a notebook.
     get_ipython = getattr(sys.modules.get("IPython"), "get_ipython", None)
-    shell: Any = get_ipython() if get_ipython else None
-    cell_texts = shell.history_manager.input_hist_raw if shell else []
-    if not cell_texts or exercise.rule not in cell_texts[-1]:  # the call does not come from a cell
+    return get_ipython() if get_ipython else None
+
+
+def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) -> None:
+    """Raise NotFound if the teacher's grading would miss the function, or refuse its imports."""
+    shell = _shell()
+    cell_texts = executed_cells()
+    # A cell that grades names the rule, or else Otter's question.
+    names = exercise.rule, f"exercise_{exercise.number}"
+    if not cell_texts or not any(name in cell_texts[-1] for name in names):
         return
     code = code_of(function)
     # The function may come from a Python file rather than from a cell.

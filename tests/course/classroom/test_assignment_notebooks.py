@@ -41,13 +41,13 @@ def test_nbgrader_empties_only_the_body_of_the_function() -> None:
     assert original == notebook("import math", ANSWER, OWN_GRADE, "1")
 
 
-def test_otter_has_a_test_for_each_criterion() -> None:
+def test_otter_has_a_test_for_each_point() -> None:
     cells = otter_notebook(notebook("%pip list", ANSWER))["cells"]
     tests = [
         ast.parse(cell["source"]).body[-1] for cell in cells if "check_criterion" in cell["source"]
     ]
     names = {test.name for test in tests if isinstance(test, ast.FunctionDef)}
-    assert len(names) == len(tests) == 12  # Otter would keep only the last of equal names
+    assert len(names) == len(tests) == 20  # Otter would keep only the last of equal names
     assert "points: 20" in next(
         cell["source"] for cell in cells if "BEGIN QUESTION" in cell["source"]
     )
@@ -63,7 +63,7 @@ def test_a_notebook_without_an_exercise_is_refused() -> None:
 def test_the_notebook_of_a_part_grades_raft_py_once(part: str) -> None:
     original = json.loads((LABS / "project" / PARTS[part].notebook).read_text("utf-8"))
     (points,) = (cell for cell in nbgrader_notebook(original)["cells"] if is_grading(cell))
-    assert f'grade_project(load_raft("raft.py"), "{part}")' in points["source"]
+    assert f'autograde("{part}")' in points["source"]
     assert points["metadata"]["nbgrader"]["points"] == 20
     cells = otter_notebook(original)["cells"]
     assert not any(map(is_grading, cells))
@@ -71,4 +71,5 @@ def test_the_notebook_of_a_part_grades_raft_py_once(part: str) -> None:
 
 
 def is_grading(cell: dict[str, Any]) -> bool:
-    return cell["cell_type"] == "code" and "grade_project(" in "".join(cell["source"])
+    text = "".join(cell["source"])
+    return cell["cell_type"] == "code" and ("grade_project(" in text or "autograde(" in text)

@@ -1,7 +1,33 @@
 #!/usr/bin/env bash
-# Gradescope runs this once, when it builds the autograder. It needs Python 3.11 or newer, as in Ubuntu 24.04.
+# Gradescope runs this once, when it builds the autograder. Its Ubuntu 22.04 has versions of Python,
+# bubblewrap and Go that are too old for the grader, so all three come from conda-forge.
 set -euo pipefail
+cd "${AUTOGRADER:-/autograder}"
+umask 022  # submissions run as another user, who must be able to read these programs
+
 apt-get update -qq
-apt-get install -qq --yes python3-venv bubblewrap golang-go
-python3 -m venv /autograder/python
-/autograder/python/bin/pip install --quiet msgspec cloudpickle
+apt-get install -qq --yes python3-venv libseccomp2
+
+# py-rattler is the conda project's library for installing packages.
+python3 -m venv installer
+installer/bin/pip install --quiet "py-rattler==0.30.*"
+installer/bin/python - <<'END'
+import asyncio
+from pathlib import Path
+
+import rattler
+
+
+async def install():
+    names = ["python 3.12.*", "pip", "bubblewrap >=0.8", "go-nocgo >=1.19"]
+    machine = rattler.VirtualPackage.detect()
+    packages = await rattler.solve(["conda-forge"], names, virtual_packages=machine)
+    await rattler.install(packages, Path("python").absolute(), show_progress=False)
+
+
+asyncio.run(install())
+END
+python/bin/python -m pip install --quiet msgspec cloudpickle
+
+# If the grader can't start, the build fails now, and not the first student's submission.
+PYTHONPATH=source python/bin/python -m raftcore grade --help > /dev/null

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from raftcore._support.console import call_unattended
 from raftcore._support.source_lines import code_of, is_user_module
 from raftcore.course import grading
 from raftcore.course.grading.grade import find_exercise, no_points
@@ -35,7 +36,8 @@ def grade(seed: int | None = None, **solution: Callable[..., Any]) -> grading.Re
     report = grading.grade(**solution)
     try:
         if report.points:  # otherwise the report has the more useful advice
-            _check_notebook(exercise, solution[exercise.rule])
+            # Compiling the cells again would repeat their warnings.
+            call_unattended(_check_notebook, exercise, solution[exercise.rule])
     except NotFound as error:
         return grading.Report(no_points(exercise, str(error)), lambda: None)
     return report

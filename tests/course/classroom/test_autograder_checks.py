@@ -104,7 +104,7 @@ def test_a_check_notices_that_a_helper_has_changed() -> None:
     right_helper = function.__globals__["is_behind"]
     last = len(EXERCISES["01"].criteria) + 1  # the runs with faults
     check_criterion(0, answer_request_vote=function)
-    function.__globals__["is_behind"] = lambda request, log: False
+    function.__globals__["is_behind"] = lambda _request, _log: False
     with pytest.raises(AssertionError):
         check_criterion(last, answer_request_vote=function)
     function.__globals__["is_behind"] = right_helper

@@ -12,6 +12,9 @@ from pathlib import Path
 
 WORK = ["--exercise", "01"]  # or ["--project", "elections", "replication"]
 
+SEED = ["--seed", "1"]
+"""Without this, each push would get other runs of the project, or those that the student chose."""
+
 PYTHON = [sys.executable, "-P"]
 """Without -P, Python would import the student's modules in place of the grader's."""
 
@@ -24,7 +27,7 @@ commit_time = subprocess.run(
     env=os.environ | {"TZ": "UTC"}, capture_output=True, text=True, check=True,
 ).stdout.strip()  # fmt: skip
 result = subprocess.run(
-    [*PYTHON, "-m", "raftcore", "grade", ".", *WORK, "--one", "github"],
+    [*PYTHON, "-m", "raftcore", "grade", ".", *SEED, *WORK, "--one", "github"],
     env=os.environ | {"PYTHONPATH": str(Path(__file__).parent), "COMMITTED_AT": commit_time},
     stdout=subprocess.PIPE,  # why the grader has failed goes to the log
     check=True,

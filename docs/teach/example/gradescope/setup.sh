@@ -29,5 +29,13 @@ asyncio.run(install())
 END
 python/bin/python -m pip install --quiet msgspec cloudpickle
 
+# Each submission gets a new container, so the project's seed must be part of the image.
+if [ -e source/project-seed.txt ]; then
+    mv source/project-seed.txt .
+else
+    python/bin/python -c "import secrets; print(secrets.randbits(128))" > project-seed.txt
+fi
+chmod 600 project-seed.txt
+
 # If the grader can't start, the build fails now, and not the first student's submission.
 PYTHONPATH=source python/bin/python -m raftcore grade --help > /dev/null

@@ -13,6 +13,7 @@ SOLUTIONS = {
     name: source
     for kind in ("RIGHT", "SLIPS", "CONSTANT", "WRONG")
     for name, source in sources("01", kind)
+    if name != "uses random numbers"  # no grader gives it the same points twice
 }
 
 NOISE = """import logging, warnings

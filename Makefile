@@ -302,6 +302,7 @@ tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 	@$(FOR_NOTEBOOKS) $(HERE)/nbstripout
 	@$(HERE)/python -m widgets.js.generate
 	@$(HERE)/python -m tools.fingerprints
+	@$(HERE)/python -m tools.released_files > raftcore/course/classroom/released_files.json
 	@$(HERE)/python -m tools.table_reference
 	@$(HERE)/python -c '$(WRITE_SCHEMA)' > docs/use/reference/scenario.schema.json
 	@$(HERE)/python -c '$(WRITE_NODE_SCHEMA)' > docs/your_raft/reference/nodes.schema.json

@@ -26,7 +26,8 @@ from raftcore.course.classroom.course_file import (
 )
 from raftcore.course.classroom.formats import FORMATS, joined
 from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
-from raftcore.course.classroom.handout import notebook_bytes, write_handout
+from raftcore.course.classroom.handout import write_handout
+from raftcore.course.classroom.released_files import notebook_bytes
 from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
 from raftcore.course.classroom.tasks import Settings
 from raftcore.course.classroom.uploads import (
@@ -120,7 +121,8 @@ def _describe_assignment(command: argparse.ArgumentParser) -> None:
 
 def handout(args: argparse.Namespace) -> int:
     """Write the handout. Raises ConfigError, FileError and OSError."""
-    write_handout(load_course(args.course), args.output, args.assignment)
+    notes = write_handout(load_course(args.course), args.output, args.assignment)
+    sys.stdout.writelines(f"{printable(note)}\n" for note in notes)
     sys.stdout.write(f"The handout is in {args.output}. Its README.md tells students what to do.\n")
     return 0
 

@@ -3,8 +3,8 @@
 CHALLENGES, QUESTIONS and EXERCISES list everything available. `grade` gives points for a rule,
 `verify` for a challenge, `score` for predictions, and `grade_project` for a whole Raft, which
 `load_raft` reads from a file. `can_arise` decides whether Raft can produce the logs of an exam
-problem, and `what_breaks` searches for the harm that a changed rule does.
-The other names are for writing new tasks.
+problem, and `what_breaks` searches for the harm that a changed rule does. `hand_in` packs a
+student's work. The other names are for writing new tasks.
 
 Only some of these names are stable; the others are provisional, and may change in a minor
 release. docs/use/reference/stability.md lists the stable ones.
@@ -31,6 +31,7 @@ from raftcore.staging import cluster_with_leader, with_logs
 from raftcore.vocabulary.public import public_module
 
 if TYPE_CHECKING:
+    from raftcore.course.classroom.hand_in import hand_in
     from raftcore.course.tutorial_raft import Tutorial
 
 __all__ = [
@@ -57,6 +58,7 @@ __all__ = [
     "crash_some",
     "grade",
     "grade_project",
+    "hand_in",
     "leader_of",
     "load_raft",
     "question",
@@ -71,6 +73,7 @@ if find_spec("raftcore.course.tutorial_raft"):
 public_module(
     __name__,
     lazy={
+        "hand_in": "raftcore.course.classroom.hand_in",
         "Tutorial": "raftcore.course.tutorial_raft",  # the handout for a project lacks this file
         "led_cluster": "raftcore.staging",  # deprecated, but the built-in questions still use it
     },

@@ -268,7 +268,7 @@ def test_a_handout_shows_a_teachers_titles_as_written(text, tmp_path, monkeypatc
     exercise = replace(EXERCISES["01"], number="99", title=title, section=text, criteria=criteria)
     monkeypatch.setitem(EXERCISES, "99", exercise)
     monkeypatch.setitem(CHALLENGES, title, CHALLENGES["Two leaders"])
-    monkeypatch.setattr(handout, "recorded_calls", lambda _exercise: None)  # both are slow
+    monkeypatch.setattr(handout, "try_own_tasks", lambda *_arguments: [])  # both are slow
     monkeypatch.setattr(handout, "lab_archive", lambda **_options: ("lab.zip", b""))
     assignment = Assignment("_week_1_", exercises=("99",), challenges=(title,))
     handout.write_handout(Course(title=title, assignments=(assignment,)), tmp_path / "new")

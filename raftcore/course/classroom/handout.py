@@ -11,11 +11,11 @@ from raftcore.course.classroom.assignment_notebooks import new_cell
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.lab_archive import how_to_start, lab_archive
 from raftcore.course.classroom.markdown_text import markdown_text
-from raftcore.course.classroom.pages import slug
+from raftcore.course.classroom.receipt import notebook_name
+from raftcore.course.classroom.released_files import notebook_bytes, without_outputs
+from raftcore.course.classroom.task_trial import try_own_tasks
 from raftcore.course.grading.exercise import Exercise
-from raftcore.course.grading.exercises import EXERCISES
-from raftcore.course.grading.recorded_calls import recorded_calls
-from raftcore.course.predictions.saved_answers import FILE_NAME
+from raftcore.course.grading.exercises import BUILT_IN, EXERCISES
 from raftcore.course.project import PARTS
 from raftcore.vocabulary.errors import ConfigError
 
@@ -24,20 +24,42 @@ HOMEWORK = "homework.ipynb"
 
 README = """# {title}
 
-You need Python 3.11 or newer, and the Raft lab.
+## Get the lab
+
+**On a JupyterHub of your course**, the lab is installed. Run `!raft-lab labs labs` in a notebook's
+cell, which copies the labs into the folder `labs`.
+
+**On your own computer**, you need Python 3.11 or newer, and the Raft lab.
 {how_to_start}
-The lab tells you which folder your labs are in. Move each assignment's folder from here
-into that folder, so that its links to the labs work. Then open its notebooks in JupyterLab.
+The lab tells you which folder your labs are in.
+
+## Do an assignment
+
+Move the assignment's folder into the folder of your labs, so that its links to them work. Then open
+its `homework.ipynb` in JupyterLab. The last cell there makes the ZIP file that you hand in.
 """
 
 HOMEWORK_START = """# Homework
 
 Write your id in the next cell, in place of `your-id`, exactly as your teacher has it on the list \
-of the class. Then run the cell with **Shift + Enter**.
-
-Your id determines the situations below. Work done with another id gets no points.
+of the class. On a JupyterHub, that is usually your user name. Then run the cell with \
+**Shift + Enter**.
 
 This notebook needs the installed lab, which saves the files that you hand in."""
+
+GROUP_ID = "\n\nIf you work in a group, write the group's name instead of your id."
+OWN_SITUATIONS = (
+    "\n\nYour id determines the situations below. Work done with another id gets no points."
+)
+
+HAND_IN = """## Hand in
+
+Save your other notebooks and files, and run the next cell. It packs your work into `{name}.zip`, \
+in the folder of this notebook, and prints a receipt. **Read the receipt**: whatever is in \
+capitals may cost you points.
+
+The cell sends nothing. Upload the ZIP file, or if your course uses nbgrader, submit the \
+assignment there."""
 
 TRY_IT = """## Try it
 
@@ -65,31 +87,35 @@ and **Another one** asks the same question about a new situation, for practice."
 CHALLENGE = """## Challenge: {name}
 
 Reach the goal above the servers with as few actions as possible. The *Goal* menu has hints, and \
-**Undo** takes back a mistake."""
+**Undo** takes back a mistake. Your best solution is saved automatically."""
 
 
-def write_handout(course: Course, folder: Path, only: str | None = None) -> None:
+def write_handout(course: Course, folder: Path, only: str | None = None) -> list[str]:
     """Write the handout for all assignments, or only one, into a new folder.
 
-    Raises ConfigError and OSError.
+    Returns notes about the teacher's own tasks. Raises ConfigError and OSError.
     """
     if folder.exists():
         raise ConfigError(
             f"{folder} already exists; remove it, or name another folder with --output"
         )
+    assignments = course.only(only).assignments
+    notes = [note for assignment in assignments for note in try_own_tasks(course, assignment)]
     files = [(f"{folder.name}/{name}", contents) for name, contents in _handout_files(course, only)]
     save_together(folder.parent, files)
+    return notes
 
 
 def _handout_files(course: Course, only: str | None) -> Iterator[tuple[str, bytes]]:
+    # This comes first, since it refuses notebooks and starters that the teacher has edited.
+    has_project = any(assignment.project for assignment in course.assignments)
+    archive, contents = lab_archive(for_project=has_project)
+    yield archive, contents
     assignments = course.only(only).assignments
     modules = [Path(module) for module in course.modules]
     for assignment in assignments:
         for name, contents in _assignment_files(assignment, modules).items():
             yield f"{assignment.name}/{name}", contents
-    has_project = any(assignment.project for assignment in course.assignments)
-    archive, contents = lab_archive(for_project=has_project)
-    yield archive, contents
     text = README.format(title=markdown_text(course.title), how_to_start=how_to_start(archive))
     text += "".join(map(_instructions, assignments))
     yield "README.md", text.encode()
@@ -106,25 +132,22 @@ def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, 
     copied_names += [f"project/{starter}" for starter in STARTERS if assignment.project]
     generated_notebooks = {}
     for exercise in (EXERCISES[number] for number in assignment.exercises):
-        original = f"exercises/{_notebook_name(exercise)}"
-        if original in lab_contents:
-            copied_names.append(original)
+        if exercise in BUILT_IN:
+            copied_names.append(f"exercises/{notebook_name(exercise)}")
         else:
-            # This raises an error for a faulty criterion now, before any student runs into it.
-            recorded_calls(exercise)
-            generated_notebooks[_notebook_name(exercise)] = _exercise_cells(exercise, imports)
-    if assignment.questions or assignment.challenges:
-        generated_notebooks[HOMEWORK] = homework_cells(assignment, imports)
+            generated_notebooks[notebook_name(exercise)] = _exercise_cells(exercise, imports)
+    needs_modules = bool(generated_notebooks or assignment.questions or assignment.challenges)
+    generated_notebooks[HOMEWORK] = homework_cells(assignment, imports if needs_modules else [])
     files = {name: notebook_bytes(_notebook(cells)) for name, cells in generated_notebooks.items()}
     files |= {Path(name).name: lab_contents[name] for name in copied_names}
-    if generated_notebooks:
+    if needs_modules:
         files |= {module.name: module.read_bytes() for module in modules}
     for part, points in assignment.points.items():
         name = PARTS[part].notebook
         files[name] = _with_points(files[name], part, points)
     for name, contents in files.items():
         if name.endswith(".ipynb") and name not in generated_notebooks:
-            files[name] = _without_dead_links(contents, files)
+            files[name] = _without_dead_links(without_outputs(contents), files)
     return files
 
 
@@ -146,39 +169,34 @@ def _without_dead_links(notebook: bytes, names: Container[str]) -> bytes:
     return text.encode()
 
 
-def _notebook_name(exercise: Exercise) -> str:
-    return f"{exercise.number}_{exercise.rule}.ipynb"
-
-
 def _instructions(assignment: Assignment) -> str:
-    lines = [
-        f"Solve `{_notebook_name(EXERCISES[number])}`, save it, and hand it in."
-        for number in assignment.exercises
-    ]
+    lines = list(_code_instructions(assignment))
+    if assignment.questions or assignment.challenges:
+        lines.append(f"- Work through `{HOMEWORK}`.")
+    lines.append(f"- Run the cells of `{HOMEWORK}`, and hand in `{assignment.name}.zip`.")
+    return f"\n### {markdown_text(assignment.name)}\n\n" + "".join(f"{line}\n" for line in lines)
+
+
+def _code_instructions(assignment: Assignment) -> Iterator[str]:
+    """A list item for each exercise, and one for the project."""
+    for number in assignment.exercises:
+        yield f"- Solve `{notebook_name(EXERCISES[number])}`, and save it."
     if assignment.project:
         notebooks = ", ".join(f"`{PARTS[part].notebook}`" for part in assignment.project)
-        lines.append(
-            f"Work through {notebooks}. Hand in `raft.py` or `raft.go`. If you started that file "
-            "in an earlier assignment, copy it over the one in this folder."
+        yield (
+            f"- Work through {notebooks}, and save `raft.py` or `raft.go`. If you started that "
+            "file in an earlier assignment, copy it over the one in this folder."
         )
-    if assignment.questions or assignment.challenges:
-        lines.append(f"Work through `{HOMEWORK}`. Hand in {_homework_files(assignment)}.")
-    heading = f"\n## {markdown_text(assignment.name)}\n\n"
-    return heading + "".join(f"- {line}\n" for line in lines)
-
-
-def _homework_files(assignment: Assignment) -> str:
-    answers = [FILE_NAME] if assignment.questions else []
-    return ", ".join(f"`{name}`" for name in (*answers, *map(_run_file, assignment.challenges)))
-
-
-def _run_file(challenge: str) -> str:
-    return f"{slug(challenge)}.parquet"
 
 
 def homework_cells(assignment: Assignment, imports: Sequence[str]) -> Iterator[dict[str, Any]]:
-    """The cells for the questions and challenges. `imports` load the teacher's modules."""
-    yield new_cell("markdown", HOMEWORK_START)
+    """The cells of the notebook that each assignment has. `imports` load the teacher's modules."""
+    start = HOMEWORK_START
+    if assignment.groups:
+        start += GROUP_ID
+    if assignment.questions or assignment.challenges:
+        start += OWN_SITUATIONS
+    yield new_cell("markdown", start)
     yield new_cell("code", "\n".join([*imports, 'student = "your-id"']))
     if assignment.questions:
         yield new_cell("markdown", PREDICTIONS)
@@ -186,15 +204,24 @@ def homework_cells(assignment: Assignment, imports: Sequence[str]) -> Iterator[d
         call = f"predict(\n    {_quoted(question)},\n    student=student,\n)"
         yield new_cell("code", f"from widgets.course import predict\n\n{call}")
     for number, name in enumerate(assignment.challenges, start=1):
-        # Each challenge has its own variable, or a cell could save another challenge's run.
         variable = "lab" if number == 1 else f"lab_{number}"
         call = f"{variable} = Challenge({_quoted(name)}, student=student).dock()"
         yield new_cell("markdown", CHALLENGE.format(name=markdown_text(name)))
         yield new_cell("code", f"from widgets.course import Challenge\n\n{call}")
-        yield new_cell("markdown", "When the lab says that you have solved it, save the run:")
-        yield new_cell("code", f"{variable}.cluster.recording.save({_quoted(_run_file(name))})")
-    files = _homework_files(assignment)
-    yield new_cell("markdown", f"## Hand in\n\nFrom the folder of this notebook, hand in {files}.")
+    # On a hub, students get only the assignment's folder, without the README.
+    if code_instructions := list(_code_instructions(assignment)):
+        yield new_cell("markdown", "\n".join(["## Code", "", *code_instructions]))
+    yield new_cell("markdown", HAND_IN.format(name=assignment.name))
+    yield new_cell("code", _hand_in_code(assignment))
+
+
+def _hand_in_code(assignment: Assignment) -> str:
+    arguments = [f"{_quoted(assignment.name)},", "student=student,"]
+    for kind in ("exercises", "project", "questions", "challenges"):
+        if names := getattr(assignment, kind):
+            arguments += [f"{kind}=[", *(f"    {_quoted(name)}," for name in names), "],"]
+    lines = "".join(f"    {argument}\n" for argument in arguments)
+    return f"from raftcore.course import hand_in\n\nhand_in(\n{lines})"
 
 
 def _quoted(text: str) -> str:
@@ -231,9 +258,3 @@ def _notebook(cells: Iterator[dict[str, Any]]) -> dict[str, Any]:
         "nbformat": 4,
         "nbformat_minor": 5,
     }
-
-
-def notebook_bytes(notebook: dict[str, Any]) -> bytes:
-    """The contents of a notebook's file, in Jupyter's formatting."""
-    text = json.dumps(notebook, indent=1, ensure_ascii=False, sort_keys=True)
-    return f"{text}\n".encode()

@@ -5,22 +5,12 @@ from base64 import urlsafe_b64encode
 from hashlib import sha256
 from pathlib import Path
 
-from raftcore._support.hidden_files import is_hidden
-from raftcore._support.lab_files import PARENTS, is_for_students, original, originals, rewrite_links
+from raftcore._support.lab_files import PARENTS, is_for_students, original, rewrite_links
 from raftcore.course.classroom.archives import zip_bytes
+from raftcore.course.classroom.released_files import released_names, without_outputs
 
 ROOT = PARENTS["raftcore"]
 PROJECT_SOLUTIONS = ("raftcore/course/tutorial_raft.py", "labs/14_other_rafts.ipynb")
-
-SUFFIXES_BY_FOLDER = {
-    "raftcore": (".py", ".typed", ".go", ".json", ".jinja"),
-    "widgets": (".py", ".typed", ".js", ".css", ".json"),
-    "docs": (".md", ".json", ".png"),
-}
-"""The files that students get besides the labs.
-
-Other folders may hold model solutions, or the teacher's own files.
-"""
 
 SETUP_FILES = ("pyproject.toml", "constraints.txt", "environment.yml", "Makefile", "LICENSE")
 WHEEL_METADATA = ("METADATA", "WHEEL", "entry_points.txt", "licenses/LICENSE")
@@ -53,7 +43,10 @@ If that fails, see [troubleshooting](docs/use/troubleshooting.md).
 
 
 def lab_archive(*, for_project: bool) -> tuple[str, bytes]:
-    """The name and contents of a ZIP file of the source, or a wheel if the lab came from one."""
+    """The name and contents of a ZIP file of the source, or a wheel if the lab came from one.
+
+    Raises ConfigError if a file in `labs` was edited, and OSError.
+    """
     files = _student_files(PROJECT_SOLUTIONS if for_project else ())
     dist_info = next(ROOT.glob("raft_lab-*.dist-info"), None)
     name, members = _as_wheel(files, dist_info) if dist_info else _as_source(files)
@@ -69,17 +62,8 @@ def how_to_start(archive: str) -> str:
 
 def _student_files(excluded_names: tuple[str, ...]) -> dict[str, bytes]:
     """The contents of the files that students get, by path relative to ROOT."""
-    candidates = list(originals())
-    for folder, suffixes in SUFFIXES_BY_FOLDER.items():
-        for path in original(folder).rglob("*"):
-            # A wheel nests the documents under raftcore, so skip these duplicates.
-            is_duplicate = folder != "docs" and path.is_relative_to(original("docs"))
-            if path.suffix in suffixes and not is_duplicate:
-                candidates.append(path.relative_to(PARENTS[folder]).as_posix())
     names = {
-        name
-        for name in candidates
-        if is_for_students(name) and name not in excluded_names and not is_hidden(Path(name))
+        name for name in released_names() if is_for_students(name) and name not in excluded_names
     }
     return {
         original(name).relative_to(ROOT).as_posix(): _without_dead_links(name, names)
@@ -94,6 +78,8 @@ def _without_dead_links(name: str, names: set[str]) -> bytes:
         return link if posixpath.normpath(f"{name}/../{link}") in names else None
 
     contents = original(name).read_bytes()
+    if name.endswith(".ipynb"):
+        contents = without_outputs(contents)
     has_links = name.endswith((".ipynb", ".md"))
     return rewrite_links(contents.decode(), link_if_included).encode() if has_links else contents
 

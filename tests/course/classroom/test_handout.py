@@ -8,17 +8,16 @@ import sys
 from pathlib import Path
 
 import pytest
+from helpers.classes import solve
 from helpers.links import dead_links
-from helpers.notebooks import code_cells, names_after
+from helpers.notebooks import code_cells
 from helpers.paths import ROOT
 
-from raftcore import Recording
 from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.handout import homework_cells, write_handout
 from raftcore.course.project import PARTS
-from raftcore.course.student_seed import student_seed
 from tools.dist import build
 from tools.fingerprints import RAFTS
 
@@ -31,7 +30,9 @@ def test_the_homework_in_the_labs_is_one_of_a_handout() -> None:
         "How many more servers may crash without stopping commits?",
         "Can the old leader still commit its newest entry?",
     )
-    made = homework_cells(Assignment("", questions=questions, challenges=("Two leaders",)), [])
+    made = homework_cells(
+        Assignment("homework", questions=questions, challenges=("Two leaders",)), []
+    )
     kept = json.loads((LABS / "exercises/homework.ipynb").read_text(encoding="utf-8"))
     assert ["".join(cell["source"]) for cell in kept["cells"]] == [cell["source"] for cell in made]
 
@@ -39,7 +40,7 @@ def test_the_homework_in_the_labs_is_one_of_a_handout() -> None:
 def test_a_notebook_links_to_the_next_one_only_if_that_is_in_its_folder() -> None:
     write_handout(Course(assignments=(Assignment("a", exercises=("01", "02")),)), Path("handout"))
     first, second = (
-        file.read_text(encoding="utf-8") for file in sorted(Path("handout/a").iterdir())
+        file.read_text(encoding="utf-8") for file in sorted(Path("handout/a").glob("0*"))
     )
     assert "](02_start_election.ipynb)" in first
     assert "](../05_safety.ipynb)" in first
@@ -101,17 +102,31 @@ def test_the_handout_has_what_is_assigned_and_nothing_private(
         "README.md",
         *("homework-1/homework.ipynb", "homework-1/our_tasks.py", "rules/our_tasks.py"),
         *("rules/01_answer_request_vote.ipynb", "rules/10_has_lost_majority.ipynb"),
+        "rules/homework.ipynb",
         *(
             f"project-1/{name}"
-            for name in ("01_elections.ipynb", "raft.py", "raft.go", "protocol.go")
+            for name in (
+                "01_elections.ipynb",
+                "raft.py",
+                "raft.go",
+                "protocol.go",
+                "homework.ipynb",
+            )
         ),
     }
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
     assert not any(private in texts for private in ("4711", "Lovelace", "Liskov"))
 
-    start, *_, challenge, save = code_cells(str(tmp_path / "handout/homework-1/homework.ipynb"))
-    names_after(f"{start.replace('your-id', 'ada')}\n{challenge}\n{save}\nlab = lab_2")
-    assert Recording.load("New-leader.parquet").scenario.seed == student_seed("ada", "New leader")
+    solve(Path("handout/homework-1"), "ada", "New leader")
+    receipts = ""
+    for notebook in (tmp_path / "handout").glob("*/homework.ipynb"):
+        start, *_, last = code_cells(str(notebook))
+        command = [sys.executable, "-c", f"{start.replace('your-id', 'ada')}\n{last}"]
+        receipts += subprocess.check_output(command, cwd=notebook.parent, text=True)
+        assert (notebook.parent / f"{notebook.parent.name}.zip").is_file()
+    assert '"New leader": solved, 10 of 10' in receipts
+    assert receipts.count("UNCHANGED") == 3
+    assert not any(private in receipts for private in ("4711", "Lovelace", "Liskov"))
 
     assert main(HANDOUT) == 2
     assert "already exists" in capsys.readouterr().err

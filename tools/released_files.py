@@ -20,7 +20,7 @@ SUFFIXES_BY_FOLDER = {
 
 def main() -> None:
     command = ["git", "ls-files", "-z"]
-    listing = subprocess.check_output(command, cwd=ROOT, encoding="utf-8")
+    listing = subprocess.check_output(command, cwd=ROOT, encoding="utf-8")  # noqa: S603  only git
     lab_names = originals()
     checksums = {}
     for name in sorted(listing.split("\0")):

@@ -72,15 +72,15 @@ def hand_in(
             f"{name}: the work of {student}",
             *_hub_lines(str(student)),
             "",
-            *task_lines(assignment, str(student), work),
-            *problems,
+            *(f"- {line}" for line in (*task_lines(assignment, str(student), work), *problems)),
             "",
-            f"{name}.zip contains {', '.join([*contents, RECEIPT])}.",
+            f"{name}.zip contains:",
+            *(f"  {file_name}" for file_name in (*contents, RECEIPT)),
         ]
     receipt = "".join(f"{printable(line)}\n" for line in lines)
     archive = zip_bytes([*contents.items(), (RECEIPT, receipt.encode())])
     save_atomically(f"{name}.zip", lambda path: path.write_bytes(archive))
-    sys.stdout.write(f"{receipt}Hand in {name}.zip. After any change, run this cell again first.\n")
+    sys.stdout.write(f"{receipt}\nHand in {name}.zip. After any change, run this cell again.\n")
 
 
 def _read_work(assignment: Assignment) -> tuple[dict[str, bytes], dict[str, float], list[str]]:

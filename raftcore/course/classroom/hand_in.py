@@ -119,7 +119,8 @@ def _suffixes(assignment: Assignment) -> Iterator[str]:
 def _hub_lines(student: str) -> Iterator[str]:
     hub_name = os.environ.get("JUPYTERHUB_USER", student)
     if not is_same_id(hub_name, student):
+        # The roster may have other ids, such as those of Canvas, so this is no error.
         yield (
-            f"CHECK YOUR ID: on this hub you are {hub_name!r}. If you hand in with nbgrader, and "
-            "not as a group, that must be your id."
+            f"CHECK YOUR ID: your name on this hub is {hub_name!r}. Only the id on your teacher's "
+            "list counts."
         )

@@ -42,7 +42,7 @@ its `homework.ipynb` in JupyterLab. The last cell there makes the ZIP file that 
 HOMEWORK_START = """# Homework
 
 Write your id in the next cell, in place of `your-id`, exactly as your teacher has it on the list \
-of the class. On a JupyterHub, that is usually your user name. Then run the cell with \
+of the class. On a JupyterHub, that is often your user name. Then run the cell with \
 **Shift + Enter**.
 
 This notebook needs the installed lab, which saves the files that you hand in."""

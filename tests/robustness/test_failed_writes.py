@@ -5,6 +5,7 @@ import io
 import os
 import shutil
 from collections.abc import Callable
+from contextlib import chdir
 from functools import cache
 from pathlib import Path
 
@@ -17,6 +18,7 @@ from helpers.product_code import called_name, files_with
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS, lab_files
 from raftcore.cli.main import _run, main
+from raftcore.course import hand_in
 from raftcore.study.part_files import write_parquet
 from widgets import Step, Story, to_html
 
@@ -56,6 +58,11 @@ def write_assignment(folder: Path) -> None:
     command("assignment", notebook, "--for", "nbgrader", "--output", folder / "01.ipynb")
 
 
+def pack_homework(folder: Path) -> None:
+    with chdir(folder):
+        hand_in("week", student="ada", exercises=["01"])
+
+
 def write_story(folder: Path) -> None:
     Story("A story", short_run(), [Step(0, "It starts.")]).to_html(folder / "story.html")
 
@@ -69,6 +76,7 @@ REPLACE_FILES: dict[str, Writer] = {
     "page": lambda folder: to_html(short_run(), folder / "run.html"),
     "story": write_story,
     "answers": lambda folder: answer(folder, "ada"),
+    "hand-in": pack_homework,
     "campaign": save_campaign_part,
     "assignment": write_assignment,
     "grades": lambda folder: command(*GRADE, "--output", folder),
@@ -83,6 +91,7 @@ TESTED_HERE = {
     "raftcore/_support/atomic_files.py",
     "raftcore/cli/classroom.py",
     "raftcore/cli/copy_labs.py",
+    "raftcore/course/classroom/hand_in.py",
     "raftcore/course/classroom/handout.py",
     "raftcore/course/classroom/results.py",
     "raftcore/course/predictions/saved_answers.py",

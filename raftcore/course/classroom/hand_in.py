@@ -8,7 +8,7 @@ import os
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from tempfile import TemporaryDirectory, TemporaryFile
+from tempfile import TemporaryDirectory
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.printable import printable
@@ -62,8 +62,9 @@ def hand_in(
         challenges=tuple(challenges),
     )
     check_assignment(assignment)
-    contents, ages_s, problems = _read_work(assignment)
     with TemporaryDirectory(prefix="raft-hand-in-") as scratch:
+        now_s = Path(scratch).stat().st_mtime  # raftcore imports no clock
+        contents, ages_s, problems = _read_work(assignment, now_s)
         work = Work(Path(scratch), ages_s)
         for file_name, content in contents.items():
             (work.folder / file_name).parent.mkdir(parents=True, exist_ok=True)
@@ -79,16 +80,15 @@ def hand_in(
         ]
     receipt = "".join(f"{printable(line)}\n" for line in lines)
     archive = zip_bytes([*contents.items(), (RECEIPT, receipt.encode())])
-    save_atomically(f"{name}.zip", lambda path: path.write_bytes(archive))
+    save_atomically(Path.cwd() / f"{name}.zip", lambda path: path.write_bytes(archive))
     sys.stdout.write(f"{receipt}\nHand in {name}.zip. After any change, run this cell again.\n")
 
 
-def _read_work(assignment: Assignment) -> tuple[dict[str, bytes], dict[str, float], list[str]]:
+def _read_work(
+    assignment: Assignment, now_s: float
+) -> tuple[dict[str, bytes], dict[str, float], list[str]]:
     """The contents and the age of each file that the grader reads, and why others are left out."""
     suffixes = set(_suffixes(assignment))
-    # A new file has the time of this file system, whose clock may differ from the kernel's.
-    with TemporaryFile(dir=Path.cwd()) as new_file:
-        now_s = os.fstat(new_file.fileno()).st_mtime
     contents = {}
     ages_s = {}
     problems = []

@@ -216,12 +216,15 @@ def homework_cells(assignment: Assignment, imports: Sequence[str]) -> Iterator[d
 
 
 def _hand_in_code(assignment: Assignment) -> str:
-    arguments = [f"{_quoted(assignment.name)},", "student=student,"]
+    # The lists come before the call, since a question indented twice is too wide beside a lab.
+    lines = ["from raftcore.course import hand_in", ""]
+    arguments = [_quoted(assignment.name), "student=student"]
     for kind in ("exercises", "project", "questions", "challenges"):
         if names := getattr(assignment, kind):
-            arguments += [f"{kind}=[", *(f"    {_quoted(name)}," for name in names), "],"]
-    lines = "".join(f"    {argument}\n" for argument in arguments)
-    return f"from raftcore.course import hand_in\n\nhand_in(\n{lines})"
+            lines += [f"{kind} = [", *(f"    {_quoted(name)}," for name in names), "]"]
+            arguments.append(f"{kind}={kind}")
+    lines += ["hand_in(", *(f"    {argument}," for argument in arguments), ")"]
+    return "\n".join(lines)
 
 
 def _quoted(text: str) -> str:

@@ -15,13 +15,12 @@ from raftcore._support.printable import printable
 from raftcore._support.reprs import short_repr
 from raftcore.course.classroom.archives import zip_bytes
 from raftcore.course.classroom.course_file import FOLDER_NAME, Assignment, check_assignment
+from raftcore.course.classroom.loose_files import RECEIPT
 from raftcore.course.classroom.receipt import Work, is_same_id, task_lines
 from raftcore.course.classroom.uploads import files_in
 from raftcore.course.student_seed import student_seed
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_function
-
-RECEIPT = "receipt.txt"
 
 
 @public_function

@@ -61,6 +61,29 @@ def test_a_result_that_the_teacher_has_edited_is_kept_beside_the_new_one(capsys)
     assert copy.name in capsys.readouterr().err
 
 
+@pytest.mark.parametrize("seed", seeds(3, weekly=20))
+def test_edits_stay_even_if_the_course_no_longer_has_that_result(seed):
+    random = Random(seed)
+    edits = set()
+    for step in range(4):
+        students = ", ".join(
+            f'{{ id = "{name}" }}' for name in ["ada", *random.sample(["bob", "cy", "di"], 1)]
+        )
+        name = random.choice(["hw", "HW-again"])
+        Path("course.toml").write_text(
+            COURSE.replace('{ id = "ada" }', students).replace('"hw"', f'"{name}"')
+        )
+        answer(Path(f"submitted-{step}", name, "ada"), "ada")
+        assert main(["grade", f"submitted-{step}", *GRADE[2:]]) == 0
+        files = sorted(file for file in Path("grades").glob("[!.]*") if file.is_file())
+        files += sorted(Path("grades/feedback").glob("*/*"))
+        assert edits <= {file.read_bytes() for file in files}
+        for file in files:
+            if "-edited-" not in file.name and random.random() < 0.7:
+                file.write_bytes(file.read_bytes() + f"Comment {step} on {file}".encode())
+                edits.add(file.read_bytes())
+
+
 def test_a_new_result_does_not_replace_the_teachers_file_of_that_name(capsys):
     assert main(GRADE) == 0
     write_files(Path("grades"), {"feedback/bob/index.html": "mine"})

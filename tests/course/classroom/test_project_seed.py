@@ -1,11 +1,14 @@
 """The project's runs are private, differ between assignments, and stay the same."""
 
+import os
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from random import Random
 
 import pytest
 from helpers.classes import write_files
+from helpers.seeds import seeds as random_seeds
 
 from raftcore.cli.main import main
 from raftcore.course.classroom import class_grading, tasks
@@ -28,18 +31,22 @@ SEED_FILE = Path("project-seed.txt")
 
 @pytest.fixture
 def seeds_of(monkeypatch: pytest.MonkeyPatch):
-    """A function that runs `grade` with some options, and returns the seed of each part."""
+    """A function that runs `grade` with some options, and returns the seed of each part.
+
+    With `new_raft`, that text is handed in again, and the earlier results stay.
+    """
     seeds = []
 
     def grade_part(_files, part, seed, *_arguments, **_options):
         seeds.append(seed)
         return Outcome(no_points(part, "Not run."))
 
-    def grade(options: str) -> list[int]:
+    def grade(options: str, *, new_raft: str = "") -> list[int]:
         seeds.clear()
-        for results in Path().glob("grades*"):  # they would remember the seeds and the outcomes
-            shutil.rmtree(results)
-        write_files(Path("class"), {"ada/raft.py": ""})
+        if not new_raft:
+            for results in Path().glob("grades*"):  # they would remember the seeds and the outcomes
+                shutil.rmtree(results)
+        write_files(Path("class"), {"ada/raft.py": new_raft})
         assert main(["grade", "class", *options.split()]) == 0
         return seeds.copy()
 
@@ -81,6 +88,23 @@ def test_a_seed_that_the_teacher_gives_is_used_as_it_is(seeds_of) -> None:
     assert not SEED_FILE.exists()
     Path("course.toml").write_text(COURSE)
     assert set(seeds_of("--course course.toml --seed 1")) == {1}
+
+
+@pytest.mark.parametrize("seed", random_seeds(6, weekly=40))
+def test_of_several_earlier_results_the_documented_one_gives_the_seed(seed: int, seeds_of) -> None:
+    random = Random(seed)
+    Path("course.toml").write_text(COURSE.partition('[[assignments]]\nname = "final"')[0])
+    folders = random.sample(["grades-first", "grades", "monday", "friday"], random.randint(2, 4))
+    for number, folder in enumerate(folders, start=1):
+        options = f"--course course.toml --assignment first --output {folder} --seed {number}"
+        seeds_of(options, new_raft=f"# for {folder}")
+        os.utime(Path(folder, "totals.csv"), (number * 1000, number * 1000))
+    for folder in {"grades-first", "grades"}.intersection(folders):
+        options = f"--course course.toml --assignment first --output {folder}"
+        assert seeds_of(options, new_raft=f"# again for {folder}") == [folders.index(folder) + 1]
+    # The totals look in the assignment's results, then in their own, and then in the newest.
+    source = next(folder for folder in ("grades-first", "grades", folders[-1]) if folder in folders)
+    assert seeds_of("--course course.toml", new_raft="# late") == [folders.index(source) + 1]
 
 
 def test_the_teacher_is_told_of_a_new_seed_and_the_handout_lacks_it(

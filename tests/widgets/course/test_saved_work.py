@@ -10,7 +10,7 @@ from helpers.mentions import Mentions
 from helpers.seeds import seeds
 
 from raftcore import Cluster, ConfigError, ControlError, Recording
-from raftcore.course import CHALLENGES, verify
+from raftcore.course import CHALLENGES, ChallengeSpec, cluster_with_leader, verify
 from raftcore.course.classroom.homework import grade_challenge, grade_question
 from raftcore.course.student_seed import student_seed
 from widgets.course import Challenge, predict
@@ -96,6 +96,55 @@ def test_the_folder_earns_the_best_solution_of_each_id_after_every_step(seed: in
         if best_points[student]:  # this is the file that is handed in
             assert grade_challenge((FILE,), NAME, student).grade.points == best_points[student]
     lab.close()
+
+
+@pytest.mark.parametrize("seed", seeds(4, weekly=40))
+def test_a_challenge_reopens_with_the_best_run_under_any_of_its_names(seed: int) -> None:
+    """A student who has worked on two computers may copy the files of both into one folder."""
+    random = Random(seed)
+    files = [FILE, *(FILE.with_stem(f"{FILE.stem}-kept{number}") for number in (1, 2, 3, 10))]
+    students = random.sample(IDS, 2) + random.choices(IDS, k=3)
+    best_points = dict.fromkeys(IDS, 0)
+    for file, student, extra_actions in zip(
+        files, students, random.choices(range(4), k=5), strict=True
+    ):
+        cluster = CHALLENGES[NAME].start(student_seed(student, NAME))
+        for _ in range(extra_actions):
+            cluster.heal()
+        CHALLENGES[NAME].solution(cluster)
+        cluster.recording.save(file)
+        best_points[student] = max(best_points[student], 10 - extra_actions)
+    for student in random.sample(IDS, 2):
+        with Challenge(NAME, student=student) as lab:
+            assert verify(lab.cluster, NAME).points == best_points[student]
+        assert grade_challenge((FILE,), NAME, student).grade.points == best_points[student]
+        assert {name: points(name) for name in IDS} == best_points
+
+
+@pytest.mark.parametrize("seed", seeds(6, weekly=60))
+def test_undo_tells_the_setup_from_equal_actions_of_the_student(seed: int) -> None:
+    random = Random(seed)
+    commands = ("SET x 1", "SET y 2")
+    setup_commands = random.choices(commands, k=random.randint(3, 5))
+    own_commands = random.choices(commands, k=random.randint(1, 3))
+
+    def start(cluster_seed: int) -> Cluster:
+        cluster = cluster_with_leader(cluster_seed)
+        for command in setup_commands:
+            cluster.submit(command)
+        return cluster
+
+    spec = ChallengeSpec(start=start, goal="Crash all servers.", solved=lambda _view: False)
+    with Challenge(spec, seed) as lab:
+        setup = lab.cluster.scenario.actions
+        for command in own_commands:
+            lab.cluster.submit(command)
+        for count_left in reversed(range(len(own_commands))):
+            lab.undo()
+            assert len(lab.cluster.scenario.actions) == len(setup) + count_left
+        with pytest.raises(ControlError, match="nothing"):
+            lab.undo()
+        assert lab.cluster.scenario.actions == setup
 
 
 @pytest.mark.parametrize("name", CHALLENGES)

@@ -31,10 +31,12 @@ from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
 from raftcore.course.classroom.handout import write_handout
 from raftcore.course.classroom.places import Places, find_places
 from raftcore.course.classroom.published import (
+    DEFAULT_SEED_OF_1_X,
     changed_points,
     default_folder,
     earlier_results,
     earlier_seeds,
+    has_unrecorded_seed,
 )
 from raftcore.course.classroom.released_files import notebook_bytes
 from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
@@ -260,12 +262,13 @@ def _grade_class(args: argparse.Namespace, full_course: Course, scratch: Path) -
     grader = Grader(settings, cache, args.cores, list(dict.fromkeys(other_caches)))
     _enter_marks(book, grader, jobs)
     for assignment in book.course.assignments:
-        book.notes[:0] = changed_points(book, assignment, earlier_folders[assignment.name])
+        folders = earlier_folders[assignment.name]
+        book.notes[:0] = changed_points(book, assignment, folders, output)
     ungraded_ids = [student.id for student in full_course.students if book.total(student) is None]
     if ungraded_ids:
         book.notes.append(f"These are {NOT_GRADED}, and have no total: {', '.join(ungraded_ids)}.")
-    copies = write_results(book, output)
-    notes = [*teacher_notes(book), *(f"Your edited file is kept as {copy}." for copy in copies)]
+    copy_notes = write_results(book, output)
+    notes = [*teacher_notes(book), *copy_notes]
     sys.stderr.writelines(f"{printable(note)}\n" for note in notes)
     sys.stdout.write(
         f"Tasks handed in: {len(jobs)}, of which {grader.reused} were already graded. Results: "
@@ -278,20 +281,32 @@ def _with_seeds(
     jobs: list[GradingJob], book: Gradebook, earlier_folders: dict[str, list[Path]]
 ) -> list[GradingJob]:
     """Give each part of the project the seed of its earlier results, or else the course's."""
-    old_seeds = {name: earlier_seeds(folders) for name, folders in earlier_folders.items()}
+    assignments = {assignment.name: assignment for assignment in book.course.assignments}
     seeded_jobs = []
     for job in jobs:
         key = f"{job.assignment}: {job.task.title}"
         if isinstance(job.task, PartTask) and key not in book.seeds:
+            folders = earlier_folders.get(job.assignment, [])
             seed = book.course.seed_for(job.assignment, job.task)
-            book.seeds[key] = old_seeds.get(job.assignment, {}).get(key, seed)
-            if book.seeds[key] != seed and not book.course.is_seed_private:
-                book.notes.append(
-                    f"{key} keeps the seed of its earlier results. To use your new one, grade "
-                    f"this assignment with --seed {seed}."
-                )
+            old_seeds = earlier_seeds(folders)
+            is_private = book.course.is_seed_private
+            if is_private and has_unrecorded_seed(assignments[job.assignment], folders):
+                old_seeds.setdefault(key, DEFAULT_SEED_OF_1_X)
+            book.seeds[key] = old_seeds.get(key, seed)
+            if book.seeds[key] != seed:
+                book.notes.append(_kept_seed_note(key, seed, is_private))
         seeded_jobs.append(replace(job, seed=book.seeds.get(key)))
     return seeded_jobs
+
+
+def _kept_seed_note(part: str, course_seed: int, is_private: bool) -> str:
+    finding = f"{part} keeps the seed of its earlier results"
+    if is_private:
+        return (
+            f"{finding}, which students may know. To use your private one, move those results out "
+            "of this folder, and grade again."
+        )
+    return f"{finding}. To use your new one, grade this assignment with --seed {course_seed}."
 
 
 def _enter_marks(book: Gradebook, grader: Grader, jobs: list[GradingJob]) -> None:

@@ -10,11 +10,14 @@ from pathlib import Path, PurePosixPath
 import msgspec
 from msgspec import Struct
 
-from raftcore.course.project.project_files import STARTERS
+from raftcore.course.project.project_files import is_starter
 from raftcore.vocabulary.errors import UNREADABLE
 
 RECEIPT = "receipt.txt"
 """The file that marks a ZIP file as made by a notebook's last cell. Its text is not read."""
+
+DIFFERS = "it differs from"
+"""How the reason begins for code in the ZIP file that a loose file has replaced."""
 
 
 class _Cell(Struct):
@@ -42,16 +45,12 @@ def merge_hand_in(files: dict[str, Path], archive: str, members: dict[str, Path]
             continue
         elif file.suffix not in (".py", ".go"):
             files[f"{archive}/{member}"] = file
-        elif _is_starter(loose_file, member):
+        elif is_starter(loose_file, member):
             files[name] = file
             reasons[f"{name} beside {archive}"] = "it is the unchanged starter"
         else:
-            reasons[f"{archive}/{member}"] = f"it differs from {name}, which is graded instead"
+            reasons[f"{archive}/{member}"] = f"{DIFFERS} {name}, which is graded instead"
     return reasons
-
-
-def _is_starter(file: Path, name: str) -> bool:
-    return (STARTERS / name).is_file() and filecmp.cmp(file, STARTERS / name, shallow=False)
 
 
 def _has_same_work(first: Path, second: Path) -> bool:

@@ -15,6 +15,9 @@ from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
 from raftcore.course.classroom.results import SEEDS, TOTALS, read_record
 from raftcore.course.classroom.uploads import CACHE
 
+DEFAULT_SEED_OF_1_X = 1
+"""The seed with which the releases 1.x graded a project if the teacher gave none."""
+
 
 def default_folder(assignment: str | None) -> Path:
     """Where the results of an assignment go, or those of the whole course."""
@@ -34,7 +37,7 @@ def earlier_results(
             table.parent for table in newest_first if not submissions.samefile(table.parents[1])
         ]
     else:
-        folders = [output, default_folder(None)]
+        folders = [output, default_folder(assignment.name), default_folder(None)]
     return [folder for folder in dict.fromkeys(folders) if (folder / CACHE).is_dir()]
 
 
@@ -46,27 +49,38 @@ def earlier_seeds(folders: Sequence[Path]) -> dict[str, int]:
     return seeds
 
 
+def has_unrecorded_seed(assignment: Assignment, folders: Sequence[Path]) -> bool:
+    """Whether release 1.7.0 or an earlier one, which recorded no seeds, graded this assignment."""
+    return any(
+        not (folder / SEEDS).exists() and _read_points(folder / TOTALS, assignment)
+        for folder in folders
+    )
+
+
 def changed_points(
-    book: Gradebook, assignment: Assignment, folders: Sequence[Path]
+    book: Gradebook, assignment: Assignment, folders: Sequence[Path], output: Path
 ) -> Iterator[str]:
-    """A note on all points that differ from the first of these results that has the assignment."""
-    for folder in folders:
+    """Notes on points that differ from the first of these results that has the assignment.
+
+    The results in `output` are about to be replaced, so they are compared too.
+    """
+    graded_folders = [folder for folder in folders if _read_points(folder / TOTALS, assignment)]
+    known_changes = []
+    for folder in [*graded_folders[:1], output]:
         old_points = _read_points(folder / TOTALS, assignment)
-        if not old_points:
-            continue
         changes = []
         for student in book.course.students:
             old = old_points.get(escape_formulas(printable(student.id)))
             new = book.points_cell(assignment, student)
             if old and old != new:
                 changes.append(f"{student.id} from {old} to {new or NOT_GRADED}")
-        if changes:
+        if changes and changes != known_changes:
             yield (
                 f"{assignment.name}: Points have changed since the results in {folder}: "
                 f"{', '.join(changes)}. If neither the work nor your course has changed, see the "
                 "lab's changelog."
             )
-        return
+        known_changes = changes
 
 
 def _read_points(table: Path, assignment: Assignment) -> dict[str, str]:

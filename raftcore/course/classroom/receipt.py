@@ -17,7 +17,7 @@ from raftcore.course.classroom.pages import slug
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.predictions.saved_answers import SavedAnswer, load_answers
-from raftcore.course.project.project_files import STARTERS, find_raft
+from raftcore.course.project.project_files import find_raft, is_starter
 from raftcore.course.submissions.definitions import NotFound, check_imports, find_definition
 from raftcore.course.submissions.exercise_sources import counted
 from raftcore.course.submissions.source_text import read_submission
@@ -129,8 +129,7 @@ def _project_state(work: Work) -> str:
         (file for file in files if printable(file.as_posix()).endswith(f"/{raft.counted}")),
         key=lambda file: len(file.parts),
     )
-    starter = STARTERS / f"raft{main.suffix}"
-    if raft.sources[raft.main].split() == starter.read_bytes().split():
+    if is_starter(main, f"raft{main.suffix}"):
         return "UNCHANGED since the handout. Save your raft.py or raft.go in this folder."
     if main.suffix == ".py":
         for cell in read_submission(main.parent / name for name in raft.sources):

@@ -61,10 +61,10 @@ def read_record(file: Path, kind: type[Value]) -> dict[str, Value]:
         raise ConfigError(f"{file} is damaged ({error}); restore it, or delete it") from None
 
 
-def write_results(book: Gradebook, folder: Path) -> list[Path]:
+def write_results(book: Gradebook, folder: Path) -> list[str]:
     """Replace the tables, the pages and the sources, or none of them.
 
-    Returns the copies that were made of results that the teacher has edited. Raises ConfigError if
+    Returns a note on each copy that keeps what the teacher may have edited. Raises ConfigError if
     one of the teacher's own files is in the way, and OSError.
     """
     files = dict(_result_files(book))
@@ -77,6 +77,13 @@ def write_results(book: Gradebook, folder: Path) -> list[Path]:
                 "it, and run the command again"
             )
     copies = dict(_edited_results(folder, old_digests))
+    notes = [f"Your edited file is kept as {folder / name}." for name in copies]
+    unrecorded_names = [] if old_digests else [name for name in files if (folder / name).is_file()]
+    if unrecorded_names:  # Nothing tells which of them the teacher has edited.
+        archive = zip_bytes((name, (folder / name).read_bytes()) for name in unrecorded_names)
+        archive_name = f"earlier-results-{_digest(archive)[:8]}.zip"
+        copies[archive_name] = archive
+        notes.append(f"The results that were replaced are kept in {folder / archive_name}.")
     obsolete = [name for name in old_digests if name not in files and (folder / name).is_file()]
     records = {
         WRITTEN: msgspec.json.encode({name: _digest(files[name]) for name in files}),
@@ -87,7 +94,7 @@ def write_results(book: Gradebook, folder: Path) -> list[Path]:
         for parent in Path(name).parents[:-1]:
             with suppress(OSError):  # it is not empty
                 (folder / parent).rmdir()
-    return [folder / name for name in copies]
+    return notes
 
 
 def _edited_results(folder: Path, digests: dict[str, str]) -> Iterator[tuple[str, bytes]]:

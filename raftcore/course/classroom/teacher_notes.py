@@ -8,6 +8,7 @@ from raftcore._support.hidden_files import is_hidden
 from raftcore.course.classroom.course_file import Assignment
 from raftcore.course.classroom.gradebook import Gradebook, has_no_usable_work
 from raftcore.course.classroom.homework import NO_DIGEST
+from raftcore.course.classroom.loose_files import DIFFERS
 from raftcore.course.classroom.tasks import ChallengeTask, Task
 from raftcore.course.submissions.outcome import Outcome
 
@@ -58,6 +59,10 @@ def _findings(book: Gradebook, assignment: Assignment, author: str) -> Iterator[
                 tasks_by_remark[remark].append(task)
     for remark, tasks in tasks_by_remark.items():
         yield f"{_titles(tasks)}: {remark}"
+    if any(outcome.grade.points < outcome.grade.max_points for outcome in outcomes.values()):
+        for name, reason in book.unused_files(assignment, author).items():
+            if reason.startswith(DIFFERS):
+                yield f"Points were lost, and {name} was not graded: {reason}."
 
 
 def _reasons_for_no_work(outcome: Outcome) -> tuple[str, ...]:

@@ -100,6 +100,11 @@ def read_sources(main: Path) -> dict[str, bytes]:
     return _go_files(main) if main.suffix == ".go" else _python_files(main)
 
 
+def is_starter(file: Path, name: str) -> bool:
+    """Whether there is a starter of this name, to which the file adds nothing but white space."""
+    return (STARTERS / name).is_file() and _lines(file) <= _lines(STARTERS / name)
+
+
 def _lines(file: Path) -> set[bytes]:
     """The distinct lines of a file that are not blank, with all white space removed."""
     return {b"".join(line.split()) for line in file.read_bytes().splitlines()} - {b""}

@@ -2,6 +2,7 @@
 
 from pathlib import Path
 from random import Random
+from zipfile import ZipFile
 
 import pytest
 from helpers.classes import QUESTION, answer, read_table, write_files
@@ -99,6 +100,21 @@ def test_an_assignment_replaces_no_other_notebook():
     assert (main(command), main(command)) == (0, 0)
     Path("01.ipynb").write_text("mine")
     assert (main(command), Path("01.ipynb").read_text()) == (2, "mine")
+
+
+def test_results_without_a_record_are_kept_when_they_are_replaced():
+    write_files(Path("grades"), {"feedback/ada/index.html": "my comments", ".graded/old.json": ""})
+    assert (main(GRADE), main(GRADE)) == (0, 0)
+    [archive] = Path("grades").glob("earlier-results-*.zip")
+    with ZipFile(archive) as members:
+        assert members.read("feedback/ada/index.html") == b"my comments"
+
+
+def test_a_change_is_named_even_if_the_assignments_own_results_agree(capsys):
+    assert main([*GRADE, "--assignment", "hw"]) == 0
+    write_files(Path("grades"), {"totals.csv": "student,hw\nada,0\n", ".graded/old.json": ""})
+    assert main(GRADE) == 0
+    assert "ada from 0 to 1" in capsys.readouterr().err
 
 
 def test_the_totals_reuse_an_assignments_results(capsys):

@@ -124,11 +124,20 @@ def test_a_loose_notebook_counts_before_the_zip_file_unless_it_is_unsolved(loose
 
 @pytest.mark.parametrize("is_edited", [True, False])
 def test_a_loose_raft_counts_before_the_zip_file_unless_it_is_the_starter(is_edited, tmp_path):
-    loose = b"newer" if is_edited else (LABS / "project/raft.py").read_bytes()
+    loose = b"newer" if is_edited else (LABS / "project/raft.py").read_bytes() + b"\r\n"
     write_bytes(tmp_path / "in" / ID, {"raft.py": loose, "hw.zip": hand_in({"raft.py": b"packed"})})
     found = collect([tmp_path / "in"], [Student(ID)], Assignment("hw"), tmp_path)
     [file] = found.submissions[ID].files.values()
     assert file.read_bytes() == (b"newer" if is_edited else b"packed")
+
+
+def test_the_teacher_is_told_if_points_are_lost_and_the_zip_file_has_other_code(capsys):
+    course = f'students = [{{ id = "{ID}" }}]\n[[assignments]]\nname = "hw"\n'
+    Path("course.toml").write_text(f'{course}challenges = ["Two leaders"]\n')
+    work = {"helper.py": b"old", "hw.zip": hand_in({"helper.py": b"new"})}
+    write_bytes(Path("submitted/hw", ID), work)
+    assert main(["grade", "submitted", "--course", "course.toml", "--cores", "1"]) == 0
+    assert "hw.zip/helper.py was not graded" in capsys.readouterr().err
 
 
 def test_a_notebook_that_was_only_run_again_is_no_rival_of_its_copy(tmp_path):

@@ -119,6 +119,17 @@ def test_the_teacher_is_told_of_a_new_seed_and_the_handout_lacks_it(
     assert not [file for file in files if secret in file.read_bytes()]
 
 
+@pytest.mark.parametrize("results", ["grades", "grades-first"])
+@pytest.mark.parametrize("options", ["", "--assignment first", "--assignment first --output new"])
+def test_a_part_that_1_7_0_has_graded_keeps_its_seed(results, options, seeds_of, capsys) -> None:
+    write_files(Path(), {"course.toml": COURSE})
+    write_files(Path(results), {"totals.csv": "student,first\nada,3\n", ".graded/old.json": ""})
+    first, *final = seeds_of(f"--course course.toml {options}", new_raft="# again")
+    assert first == 1
+    assert 1 not in final
+    assert "students may know" in capsys.readouterr().err
+
+
 def test_a_damaged_seed_is_not_replaced() -> None:
     write_files(Path(), {"course.toml": COURSE, SEED_FILE.name: ""})
     with pytest.raises(ConfigError, match=r"project-seed\.txt.*restore"):

@@ -4,6 +4,7 @@ The receipt asks the grader's own functions about a copy of exactly the files th
 runs none of the student's code, and needs neither the roster nor the teacher's seed.
 """
 
+import getpass
 import os
 import sys
 from collections.abc import Iterator, Sequence
@@ -14,9 +15,10 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore._support.printable import printable
 from raftcore._support.reprs import short_repr
 from raftcore.course.classroom.archives import zip_bytes
-from raftcore.course.classroom.course_file import FOLDER_NAME, Assignment, check_assignment
+from raftcore.course.classroom.course_file import Assignment, check_assignment
 from raftcore.course.classroom.loose_files import RECEIPT
 from raftcore.course.classroom.receipt import Work, is_same_id, task_lines
+from raftcore.course.classroom.roster_file import FOLDER_NAME
 from raftcore.course.classroom.uploads import files_in
 from raftcore.course.student_seed import student_seed
 from raftcore.vocabulary.errors import ConfigError
@@ -117,7 +119,8 @@ def _suffixes(assignment: Assignment) -> Iterator[str]:
 
 def _hub_lines(student: str) -> Iterator[str]:
     hub_name = os.environ.get("JUPYTERHUB_USER", student)
-    if not is_same_id(hub_name, student):
+    # nbgrader collects under the name of the Unix account, which may differ from that on the hub.
+    if not is_same_id(hub_name, student) and not is_same_id(getpass.getuser(), student):
         # The roster may have other ids, such as those of Canvas, so this is no error.
         yield (
             f"CHECK YOUR ID: your name on this hub is {hub_name!r}. Only the id on your teacher's "

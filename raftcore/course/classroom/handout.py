@@ -55,11 +55,11 @@ OWN_SITUATIONS = (
 HAND_IN = """## Hand in
 
 Save your other notebooks and files, and run the next cell. It packs your work into `{name}.zip`, \
-in the folder of this notebook, and prints a receipt. **Read the receipt**: whatever is in \
+in the folder of this notebook, and prints a receipt. Read the receipt: whatever is in \
 capitals may cost you points.
 
-The cell sends nothing. Upload the ZIP file, or if your course uses nbgrader, submit the \
-assignment there."""
+The cell sends nothing. Upload the ZIP file, or if your course uses nbgrader, run \
+`!nbgrader submit {name}` in a new cell."""
 
 TRY_IT = """## Try it
 

@@ -36,8 +36,13 @@ def merge_hand_in(files: dict[str, Path], archive: str, members: dict[str, Path]
     that differ are both kept, and each task chooses between them.
     """
     reasons = {}
+    has_loose_notebook = any(name.endswith(".ipynb") for name in files)
     for member, file in members.items():
         name = str(PurePosixPath(archive).parent / member)
+        if has_loose_notebook and name not in files and file.suffix == ".ipynb":
+            # It may have been renamed and changed since. The longer path lets that version win.
+            files[f"{archive}/{member}"] = file
+            continue
         loose_file = files.setdefault(name, file)
         if member == RECEIPT and loose_file == file:
             del files[name]

@@ -65,7 +65,7 @@ def changed_points(
     The results in `output` are about to be replaced, so they are compared too.
     """
     graded_folders = [folder for folder in folders if _read_points(folder / TOTALS, assignment)]
-    known_changes = []
+    known_changes: list[str] = []
     for folder in [*graded_folders[:1], output]:
         old_points = _read_points(folder / TOTALS, assignment)
         changes = []
@@ -77,8 +77,8 @@ def changed_points(
         if changes and changes != known_changes:
             yield (
                 f"{assignment.name}: Points have changed since the results in {folder}: "
-                f"{', '.join(changes)}. If neither the work nor your course has changed, see the "
-                "lab's changelog."
+                f"{', '.join(changes)}. The cause can be a resubmission, your course file, or an "
+                "upgrade of the lab."
             )
         known_changes = changes
 

@@ -23,6 +23,8 @@ from raftcore.course.submissions.exercise_sources import counted
 from raftcore.course.submissions.source_text import read_submission
 from raftcore.vocabulary.errors import FileError
 
+REDO = "If your id is right now, run this task's cell again, and do it once more."
+
 
 class Work(Struct, frozen=True):
     """A copy of a student's files. `ages_s` has the time since each was saved, by its path."""
@@ -84,7 +86,7 @@ def _question_state(question: str, student: str, work: Work, answers: list[Saved
     ids = {answer.student for answer in answers if answer.question == question}
     other_ids = [name for name in sorted(ids) if name and not is_same_id(name, student)]
     if other_ids:
-        return f"DONE WITH ANOTHER ID ({', '.join(map(short_repr, other_ids))}), {points}."
+        return f"DONE WITH ANOTHER ID ({', '.join(map(short_repr, other_ids))}), {points}. {REDO}"
     if ids:
         return f"DOES NOT COUNT, {points}. {outcome.grade.first_difference}"
     return f"NOT ANSWERED, {points}."
@@ -98,7 +100,7 @@ def _challenge_state(challenge: str, student: str, work: Work, run_names: set[st
     if outcome.counted:
         return f"NOT SOLVED, {points}. {outcome.grade.first_difference}"
     if run_file(challenge) in run_names:
-        return f"DONE WITH ANOTHER ID, {points}."
+        return f"DONE WITH ANOTHER ID, {points}. {REDO}"
     return f"NOT SOLVED, {points}. No run is saved for this id."
 
 
@@ -116,7 +118,10 @@ def _exercise_state(exercise: Exercise, work: Work) -> str:
         if exercise.given.strip() in texts:
             return f"UNCHANGED since the handout. If you have solved it, save {notebook.name}."
         return f"CAN'T BE GRADED. {error}"
-    return f"found in {counted(definition)}; {work.when_saved(definition.statement.file)}."
+    state = f"found in {counted(definition)}; {work.when_saved(definition.statement.file)}."
+    if definition.rivals:
+        state += " CHECK that this is the version that you mean; if not, remove it."
+    return state
 
 
 def _project_state(work: Work) -> str:

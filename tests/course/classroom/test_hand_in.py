@@ -174,3 +174,13 @@ def test_without_an_id_there_is_no_zip_file(receipt) -> None:
     with pytest.raises(ConfigError):
         receipt("", exercises=["01"])
     assert not Path("week.zip").exists()
+
+
+@pytest.mark.parametrize("student, is_doubted", [("ada", False), ("u-ada", False), ("bo", True)])
+def test_an_id_is_doubted_unless_the_hub_or_the_account_has_it(
+    student, is_doubted, monkeypatch, capsys
+):
+    monkeypatch.setenv("JUPYTERHUB_USER", "ada")
+    monkeypatch.setattr("getpass.getuser", lambda: "u-ada")
+    hand_in("hw", student=student, challenges=["Two leaders"])
+    assert ("CHECK YOUR ID" in capsys.readouterr().out) == is_doubted

@@ -140,6 +140,13 @@ def test_the_teacher_is_told_if_points_are_lost_and_the_zip_file_has_other_code(
     assert "hw.zip/helper.py was not graded" in capsys.readouterr().err
 
 
+def test_a_notebook_that_was_renamed_after_packing_comes_before_the_packed_one(tmp_path):
+    packed = hand_in({"01.ipynb": notebook(GRANTS_TWICE)})
+    write_bytes(tmp_path / "in" / ID, {"mine.ipynb": notebook(GRANTS_TWICE), "hw.zip": packed})
+    found = collect([tmp_path / "in"], [Student(ID)], Assignment("hw"), tmp_path)
+    assert set(found.submissions[ID].files) == {"mine.ipynb", "hw.zip/01.ipynb"}
+
+
 def test_a_notebook_that_was_only_run_again_is_no_rival_of_its_copy(tmp_path):
     packed = notebook(GRANTS_TWICE)
     loose = json.dumps(json.loads(packed) | {"metadata": {"run": "again"}}).encode()

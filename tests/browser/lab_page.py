@@ -36,10 +36,15 @@ def button(page: Page | Locator, name: str) -> Locator:
 
 
 def open_tab(page: Page, title: str) -> None:
-    """Opens this panel of the drawer, unless it is open."""
-    tab = page.locator(".rl-lab").get_by_role("tab", name=title)
-    if tab.get_attribute("aria-selected") != "true":
+    """Opens this panel unless it is open: by its tab if that is in sight, or else by the menu."""
+    tab = page.locator(f".rl-lab [data-tab='{title}']")
+    if tab.get_attribute("aria-selected") == "true":
+        return
+    if tab.is_visible():
         tab.click()
+    else:
+        button(page, "panels").click()
+        page.locator(".rl-drawer .rl-dropdown button", has_text=title).click()
 
 
 def leader(page: Page | Locator, other_than: str = "") -> str:

@@ -15,7 +15,7 @@ CONTROLS = [
     ".rl-narration",
     ".rl-row-text:visible",
     ".rl-command [data-do=submit]",
-    ".rl-drawer [role=tab]",
+    ".rl-drawer .rl-tab:visible",
 ]
 TOGGLE_PRESENTATION_MODE = "jupyterapp.commands.execute('application:toggle-presentation-mode')"
 

@@ -94,7 +94,7 @@ def hold_or_step(lab: Page) -> bool:
 
     The page may lag behind the steps, so a message that it shows may have arrived already.
     """
-    if " held" in lab.get_by_role("tab", name="Messages").inner_text():
+    if " held" in lab.locator("[data-tab=Messages]").inner_text():
         return True
     hold = button(lab, "hold-all")
     (hold if hold.is_enabled() else button(lab, "step")).dispatch_event("click")
@@ -140,8 +140,26 @@ def test_a_message_is_held_selected_and_dropped_and_an_event_opens_its_moment(la
     )
 
 
-def test_arrows_go_from_tab_to_tab_and_a_command_without_a_key_gets_advice(lab: Page):
-    lab.get_by_role("tab", name="Events").focus()
+def test_the_keyboard_opens_a_panel_from_the_menu_and_goes_from_tab_to_tab(lab: Page):
+    lab.set_viewport_size({"width": 1000, "height": 657})
+    menu, tabs = button(lab, "panels"), lab.locator(".rl-tabs > :visible > span")
+    expect(tabs).to_have_text(["Checks"])
+    menu.press("Enter")
+    expect(lab.locator(".rl-dropdown :focus")).to_contain_text("Events")
+    lab.keyboard.press("ArrowDown")
+    lab.keyboard.press("Enter")
+    expect(lab.get_by_role("tabpanel", name="Links")).to_be_visible()
+    expect(tabs).to_have_text(["Links", "Checks"])
+    expect(menu).to_have_text("Panels")
+    lab.keyboard.press("Shift+Tab")
+    lab.keyboard.press("Enter")
+    expect(lab.locator(".rl-panel:visible")).to_have_count(0)
+    expect(menu).to_be_focused()
+
+    lab.set_viewport_size({"width": 1920, "height": 1080})
+    expect(tabs).to_have_count(7)
+    expect(menu).to_be_hidden()
+    lab.get_by_role("tab", name="Checks").focus()
     lab.keyboard.press("ArrowRight")
     lab.keyboard.press("ArrowRight")
     expect(lab.get_by_role("tabpanel", name="Links")).to_be_visible()

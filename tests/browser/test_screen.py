@@ -152,14 +152,14 @@ def test_a_story_scrolls_to_its_entry(notebook: Page):
 
 ENTRY = "[data-log=S1] [data-index='8']"
 PLANTED = [
-    ("small", "[data-tab=Links] span", "node.style.fontSize = '10px'"),
+    ("small", "[data-tab=Checks] span", "node.style.fontSize = '10px'"),
     ("small", ".rl-ring [data-server] .name", "node.style.transform = 'scale(0.7)'"),
-    ("overlap", "[data-tab=Links]", "node.style.translate = '-50px'"),
-    ("clipped", "[data-tab=Links] span", "node.style = 'display:block;width:9px;overflow:hidden'"),
-    ("clipped", "[data-tab=Links]", "node.style.translate = '0 14px'"),
+    ("overlap", "[data-tab=Checks]", "node.style.translate = '50px'"),
+    ("clipped", "[data-tab=Checks] span", "node.style = 'display:block;width:9px;overflow:hidden'"),
+    ("clipped", "[data-tab=Checks]", "node.style.translate = '0 14px'"),
     ("crossed", ".rl-ring [data-server] .disc", "node.setAttribute('r', 8)"),
     ("crossed", ".rl-ring [data-server] .disc", "node.style.fill = 'none'"),
-    ("crossed", "[data-tab=Links] span", "node.style = 'display:block;width:9px;background:red'"),
+    ("crossed", "[data-tab=Checks] span", "node.style = 'display:block;width:9px;background:red'"),
     ("touch", ".rl-ring [data-server] .disc", "node.setAttribute('r', 150)"),
     ("moved", ".rl-ring", "node.style.translate = '2px'"),
     ("low", ".rl-ring", "node.style.scale = '1 0.8'"),

@@ -40,7 +40,7 @@ from widgets.views.checks.tooltips import DETERMINISM, LINEARIZABILITY, OWN_INVA
 
 MAX_VIOLATIONS = 3
 
-MAY_STOP_NOTE = "If the lab has to stop checking a server, the Events tab says so."
+MAY_STOP_NOTE = "If the lab has to stop checking a server, the Events panel says so."
 STEPS_ROW_NAME = "Figures 2 and 13"
 
 ABOUT_APPLICATION = {DeterministicCommands.name: DETERMINISM, CLIENT_PROGRAMS: OWN_PROGRAMS}

@@ -23,11 +23,10 @@ export const COMMANDS = {
   example: "SET mykey myvalue",
   examples: "Examples",
   /** @param {string[]} names */
-  invitations: (names) => [
-    `Submit a command: ${names.slice(0, -1).join(", ")} or ${names.at(-1)}. ` +
-      "Its answer appears here.",
-    "Submit a command. Its answer appears here.",
-  ],
+  invitations: (names) => {
+    const invitation = `Submit a command: ${names.slice(0, -1).join(", ")} or ${names.at(-1)}.`;
+    return [`${invitation} Its answer appears here.`, invitation];
+  },
   invalid: "This is not a valid command.",
   /** @param {string} client */
   whyWaits: (client) => `Why does ${client} wait?`,

@@ -109,12 +109,12 @@ def make_panels(player: Player, timeline: View) -> dict[str, View]:
     """All panels, by the titles of their tabs. None is open at first."""
     panels = {
         "Events": EventFeed(),
-        "Checks": ChecksPanel(),
         "Links": LinksPanel(),
         "Messages": MessagesPanel(),
         "Sessions": Sessions(),
         "Timeline": timeline,
         "Space-time": SpaceTimePanel(),
+        "Checks": ChecksPanel(),  # last, so that it stays in place while other tabs come and go
     }
     for title, panel in panels.items():
         panel.follow(player)

@@ -64,7 +64,7 @@ def evaluate(browser: Browser, script: str, frames: list[dict]) -> list[dict]:
     """Run a script that gets the view's code and these frames."""
     source = (ROOT / "widgets/js/dist/commit_plot.js").read_text(encoding="utf-8")
     with closing(browser.new_page(viewport={"width": 290, "height": 400})) as page:
-        for path in ("js/runtime.css", "views/commit_plot/commit_plot.css"):
+        for path in ("js/colours.css", "js/runtime.css", "views/commit_plot/commit_plot.css"):
             page.add_style_tag(path=ROOT / "widgets" / path)
         return page.evaluate(script, [source, json.dumps(frames)])
 

@@ -43,6 +43,7 @@ LEAVES = ":is(text, tspan, b, small):not(:has(*))"
 def page(browser: Browser) -> Iterator[Page]:
     with browser.new_page(viewport={"width": 540, "height": 900}) as page:
         page.set_content('<div id="view"></div><div id="figure"></div>')
+        page.add_style_tag(path=ROOT / "widgets/js/colours.css")
         page.add_style_tag(path=ROOT / "widgets/js/runtime.css")
         page.add_style_tag(
             content="#view .rl-commit { height: 270px } #view .rl-kv { height: 400px }"

@@ -8,10 +8,22 @@ from math import atan2, degrees
 import pytest
 
 from raftcore.vocabulary.scenario import SMALL_CLUSTER
-from widgets.palette import LINE_COLOURS, NO_TERM, TERMS, TINT_PERCENT, term_colour
+from widgets.palette import (
+    DARK,
+    LIGHT,
+    LINE_COLOURS,
+    ON_DEEP,
+    TERMS,
+    term_colour,
+    term_deep,
+    term_line_colour,
+)
 
 MIN_DISTANCE = 40.0  # in CIELAB
 MIN_CONTRAST = 4.5  # WCAG 2, level AA
+ALL_TERMS = range(len(TERMS) + 1)
+
+in_both_themes = pytest.mark.parametrize("theme", [LIGHT, DARK], ids=["light", "dark"])
 
 
 def light(colour: str) -> list[float]:
@@ -47,25 +59,43 @@ def contrast(one: str, other: str) -> float:
     return (brighter + 0.05) / (darker + 0.05)
 
 
-def tint(colour: str, background: str) -> str:
-    channels = zip(bytes.fromhex(colour[1:]), bytes.fromhex(background[1:]), strict=True)
-    return "#" + bytes(back + (own - back) * TINT_PERCENT // 100 for own, back in channels).hex()
-
-
 def test_neighbouring_terms_have_clearly_different_colours():
     cycle = [*TERMS, TERMS[0]]
     assert [pair for pair in pairwise(cycle) if distance(*pair) < MIN_DISTANCE] == []
 
 
-@pytest.mark.parametrize("background,ink", [("#ffffff", "#1f2933"), ("#111111", "#e4e7eb")])
-def test_ordinary_text_on_each_tint_has_enough_contrast(background, ink):
-    for colour in (NO_TERM, *TERMS):
-        assert contrast(tint(colour, background), ink) >= MIN_CONTRAST
+@in_both_themes
+def test_each_colour_of_text_is_readable_on_each_grey_area(theme):
+    texts = [theme.ink, theme.soft, theme.alarm, theme.good, theme.colour("--rl-link")]
+    pairs = product(texts, [theme.panel, theme.desk, theme.shade, theme.colour("--rl-page")])
+    assert [pair for pair in pairs if contrast(*pair) < MIN_CONTRAST] == []
 
 
-@pytest.mark.parametrize("background", ["#ffffff", "#111111"])
-def test_the_tints_of_the_first_six_terms_differ(background):
-    tints = [tint(colour, background) for colour in TERMS[:6]]
+@in_both_themes
+@pytest.mark.parametrize("term", ALL_TERMS)
+def test_text_is_readable_on_the_colours_of_a_term(theme, term):
+    pairs = [
+        *product([theme.ink, theme.term_ink(term)], [theme.term_tint(term), theme.panel]),
+        (ON_DEEP, term_deep(term)),
+    ]
+    assert [pair for pair in pairs if contrast(*pair) < MIN_CONTRAST] == []
+
+
+@in_both_themes
+def test_the_line_of_each_term_is_visible(theme):
+    assert [term for term in ALL_TERMS if contrast(term_line_colour(term), theme.panel) < 3] == []
+
+
+def test_a_picture_can_tell_all_colours_of_the_light_theme_apart():
+    """It replaces them by their values in the dark theme, and must leave the others alone."""
+    colours = [*LIGHT.all_colours(), ON_DEEP]
+    assert len(set(colours)) == len(colours)
+    assert not set(colours) & {*TERMS, *map(term_deep, ALL_TERMS), *LINE_COLOURS}
+
+
+@in_both_themes
+def test_the_tints_of_the_first_six_terms_differ(theme):
+    tints = [theme.term_tint(term) for term in range(1, 7)]
     assert [pair for pair in combinations(tints, 2) if distance(*pair) < MIN_DISTANCE / 4] == []
 
 

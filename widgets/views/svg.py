@@ -1,35 +1,37 @@
 """The shapes of static pictures, which notebooks show without a kernel.
 
-Shapes have the colours of the light theme; text is escaped.
+Shapes have the colours of `palette.LIGHT`, which a dark theme replaces; text is escaped.
 """
 
 import re
 from base64 import b64encode
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from html import escape
 from textwrap import wrap
 
-INK = "#1f2933"
-SOFT = "#67727e"
-LINE = "#dfe3e8"
-BAD = "#c4321c"
-PANEL = "#ffffff"
-DARK = {
-    INK: "#e4e7eb",
-    SOFT: "#a3adb8",
-    LINE: "#333a42",
-    BAD: "#ff7a66",
-    PANEL: "#111111",
-    "#c9d0d8": "#4a535d",
-    "#f1f3f5": "#23282e",
-}
-"""The dark theme's replacement for each colour."""
-# For each colour, this has CSS such as [fill="#ffffff"]{fill:#111111}, and the same for strokes.
-DARK_RULES = "".join(
-    f'[fill="{light}"]{{fill:{dark}}}[stroke="{light}"]{{stroke:{dark}}}'
-    for light, dark in DARK.items()
-)
-STYLE = f"<style>@media (prefers-color-scheme: dark) {{{DARK_RULES}}}</style>"
+from widgets.palette import DARK, LIGHT
+
+INK = LIGHT.ink
+SOFT = LIGHT.soft
+QUIET = LIGHT.quiet
+LINE = LIGHT.line
+SHADE = LIGHT.shade
+PANEL = LIGHT.panel
+DESK = LIGHT.desk
+ACCENT = LIGHT.accent
+BAD = LIGHT.bad
+ALARM = LIGHT.alarm
+GOOD = LIGHT.good
+IN_THE_DARK = dict(zip(LIGHT.all_colours(), DARK.all_colours(), strict=True))
+"""The dark theme's replacement for each colour of the light theme."""
+
+TITLE_PX = 26
+"""The height of a card's title."""
+PADDING_PX = 10
+"""The room between a card's edge and its title."""
+GAP_PX = 6
+"""The room between the cards on a desk, and around them."""
+RADIUS_PX = 10
 FONT = "system-ui, Segoe UI, Roboto, sans-serif"
 LINE_LENGTH = 110
 IMAGE_STYLE = (
@@ -48,15 +50,66 @@ _SIZE = re.compile(r'width="([^"]+)" height="([^"]+)"')
 Point = tuple[float, float]
 
 
-def picture(width: float, height: float, *shapes: str) -> str:
-    """An SVG with a background. Characters that XML can't contain become U+FFFD."""
-    background = f'<rect width="{width:g}" height="{height:g}" fill="{PANEL}"/>'
+def picture(width: float, height: float, *shapes: str, fill: str = PANEL) -> str:
+    """An SVG with a rounded background. Characters that XML can't contain become U+FFFD."""
     size = f'width="{width:g}" height="{height:g}" viewBox="0 0 {width:g} {height:g}"'
-    content = _NOT_XML.sub("\ufffd", "".join(shapes))
+    background = box(0, 0, width, height, rx=RADIUS_PX, fill=fill)
+    content = background + _NOT_XML.sub("\ufffd", "".join(shapes))
     return (
         f'<svg xmlns="http://www.w3.org/2000/svg" {size} '
-        f'font-family="{FONT}">{STYLE}{background}{content}</svg>'
+        f'font-family="{FONT}">{_dark_style(content)}{content}</svg>'
     )
+
+
+def _dark_style(content: str) -> str:
+    """A style that gives these shapes the dark theme's colours, if the reader has that theme."""
+    rules = "".join(
+        f'[{paint}="{light}"]{{{paint}:{IN_THE_DARK[light]}}}'
+        for paint, light in dict.fromkeys(re.findall(r' (fill|stroke)="(#\w+)"', content))
+        if light in IN_THE_DARK
+    )
+    return f"<style>@media (prefers-color-scheme: dark) {{{rules}}}</style>"
+
+
+def card(title: str, width: float, height: float, *shapes: str, note: str = "") -> str:
+    """A picture with a title, and a grey note beside it.
+
+    The shapes have `width` by `height` pixels below the title, so the card is `TITLE_PX` higher.
+    """
+    heading = f'<tspan font-weight="700">{escape(title)}</tspan>'
+    if note:
+        heading += f'<tspan dx="8" font-size="11" fill="{SOFT}">{escape(note)}</tspan>'
+    return picture(
+        width,
+        TITLE_PX + height,
+        f'<text x="{PADDING_PX}" y="18" font-size="12" fill="{INK}">{heading}</text>',
+        moved(0, TITLE_PX, *shapes),
+    )
+
+
+def desk(*rows: Sequence[str]) -> str:
+    """Rows of pictures as cards on a desk. Empty strings and empty rows are left out.
+
+    The cards of a row are equally high, and the last one reaches to the desk's right edge.
+    """
+    filled_rows = [[svg for svg in row if svg] for row in rows if any(row)]
+    width = max(sum(size_of(svg)[0] + GAP_PX for svg in row) for row in filled_rows)
+    shapes = []
+    top: float = GAP_PX
+    for row in filled_rows:
+        height = max(size_of(svg)[1] for svg in row)
+        left: float = GAP_PX
+        for place, svg in enumerate(row, 1):
+            card_width = width - left if place == len(row) else size_of(svg)[0]
+            edge = box(0, 0, card_width, height, rx=RADIUS_PX, fill=PANEL, stroke=LINE)
+            shapes.append(moved(left, top, edge, svg))
+            left += card_width + GAP_PX
+        top += height + GAP_PX
+    return picture(width + GAP_PX, top, *shapes, fill=DESK)
+
+
+def moved(x: float, y: float, *shapes: str) -> str:
+    return f'<g transform="translate({x:g},{y:g})">{"".join(shapes)}</g>'
 
 
 def size_of(svg: str) -> Point:

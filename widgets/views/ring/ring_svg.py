@@ -20,7 +20,19 @@ from widgets.text.cluster_status import chances, lacks_majority
 from widgets.text.quorums import current_quorums, shown_configuration
 from widgets.views.ring.constants import CAN_WIN, CANNOT_WIN, MEMBER_NOTES, PAUSED_NOTE
 from widgets.views.ring.servers import groups_of, place, seeks_pre_votes, sides
-from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, stroke, text
+from widgets.views.svg import (
+    BAD,
+    INK,
+    PANEL,
+    QUIET,
+    SHADE,
+    SOFT,
+    Point,
+    circle,
+    picture,
+    stroke,
+    text,
+)
 
 RING_HEIGHT = 395
 RADIUS = 130
@@ -184,7 +196,7 @@ def half_link(link: Link, healthy_link: Link, start: Point, end: Point) -> str:
     if not link.up:
         return stroke(start, between(start, end, 0.46), stroke=BAD, stroke_dasharray="3 5")
     is_lossy = link.loss > healthy_link.loss or link.duplication + link.reordering > 0
-    colour = BAD if is_lossy else "#c9d0d8"
+    colour = BAD if is_lossy else QUIET
     width = 2.5 if link.delay_ms[1] > healthy_link.delay_ms[1] else 1
     return stroke(start, between(start, end, 0.5), stroke=colour, stroke_width=width)
 
@@ -226,7 +238,7 @@ def disc(
         notes.append(CAN_WIN if can_win else CANNOT_WIN)
     note = text(x, y + 46, ", ".join(notes), size=11, fill=SOFT)
     if server.role is None:  # The server is down.
-        body = circle(x, y, 31, fill="#f1f3f5", stroke="#a9b2bb")
+        body = circle(x, y, 31, fill=SHADE, stroke=QUIET)
         return (
             body
             + text(x, y - 1, server.id, size=13, bold=True, fill=SOFT)

@@ -26,10 +26,10 @@ CHOICES_OF_LAB = """async (json) => {
     const columns = indexes.map((index) => ({ index }));
     Object.assign(layout, { hasList: true, listRows, columns });
     const list = new LogLines(layout);
-    list.cutTo = () => []; // A picture does not fill its last rows with the beginning of a line.
     const lines = list.around(state.newest);
     return {
-        lines: lines.map((it) => [it.index, it.holders, it.fate, it.note, it.gap ?? ""]),
+        lines: lines.map((it) => [it.index, it.holders, it.fate, it.note]),
+        omission: list.omission(lines),
         rows: state.servers.map((server) => layout.rowNotes(server)),
     };
 }"""
@@ -96,9 +96,10 @@ def test_the_lab_and_a_picture_have_the_same_lines_gaps_and_notes(modules: Page,
         room = [log_state(view, None, 50), list(layout.indexes), rows]
         lab = modules.evaluate(CHOICES_OF_LAB, json.dumps(room))
         assert lab["lines"] == [
-            [line.index, list(line.holders), line.fate or "", line.note, gap_text]
-            for line, gap_text in layout.command_list.with_gaps(layout.listed_lines)
+            [line.index, list(line.holders), line.fate or "", line.note]
+            for line in layout.listed_lines
         ]
+        assert lab["omission"] == layout.command_list.omission
         servers = view.servers.values()
         assert lab["rows"] == [layout.row_notes(it) for it in servers]
         fates.update(line.fate for line in layout.listed_lines)

@@ -36,8 +36,10 @@ def log_grid(
 
     A cell has the colour of its term. It is filled if the server knows that the entry is committed,
     and pale and dashed if not. A bar marks the commit index. A leader has an L, which is hollow if
-    it can't commit. The band below the indexes says what is committed, and what the leader still
-    needs. A dot marks a copy that it counts, and a star an entry that is not synced.
+    it can't commit. A row says if its server is down, paused or cut off.
+
+    The band below the indexes says what is committed, and what the leader still needs.
+    A dot marks a copy that it counts, and a star an entry that is not synced.
 
     An entry that is lost or will be overwritten has a red border, and its command is struck
     through, as is one that was skipped as a repeat.

@@ -282,14 +282,13 @@ function readLogCell(box, heads) {
 }
 
 function readLogLine(line) {
-  const [index, term, , gap] = [...line.children].map((part) => part.textContent);
+  const [index, term] = [...line.children].map((part) => part.textContent);
   const [key, value, note] = [...line.children[2].children].map((part) => part.textContent);
   return {
     index: Number(index),
     term,
     command: key + value,
     note,
-    gap,
     isDashed: "gap" in line.dataset,
   };
 }
@@ -309,12 +308,17 @@ function readLogWindow(logs) {
   const lines = visible(logs, "[data-line]:not([data-partial])").map(readLogLine);
   const allLines = visible(logs, "[data-line]").map(readLogLine);
   const hasSnapshotColumn = logs.querySelector("thead").textContent.includes("snapshot");
-  return { heads, hasSnapshotColumn, rows: readEach(logs, "log", readRow), lines, allLines };
+  const omission = logs.querySelector(".rl-omission").textContent;
+  const rows = readEach(logs, "log", readRow);
+  return { heads, hasSnapshotColumn, rows, lines, allLines, omission };
 }
 
 /** Moves the slider, and waits until the list has that index. */
 async function scrollLogs(logs, slider, index) {
-  const hasArrived = () => logs.querySelector(`[data-line="${index}"]:not([data-partial])`);
+  // At the newest entry, unusual entries may cut its line.
+  const isAtNewest = () => logs.querySelector("[data-do=follow]").hidden;
+  const hasArrived = () =>
+    logs.querySelector(`[data-line="${index}"]${isAtNewest() ? "" : ":not([data-partial])"}`);
   slider.value = index;
   slider.dispatchEvent(new Event("input"));
   if (!hasArrived()) await paintUntil(hasArrived);
@@ -323,7 +327,7 @@ async function scrollLogs(logs, slider, index) {
 /** The window in view, and with `scrolls` all others from the newest to the oldest. */
 async function readLogs(logs, scrolls) {
   const windows = [readLogWindow(logs)];
-  const [slider] = visible(logs, "input");
+  const slider = logs.querySelector("input:not([hidden])");
   if (!slider || !scrolls) return { windows, isWhole: !slider };
   const start = slider.valueAsNumber;
   let index = Number(slider.max);

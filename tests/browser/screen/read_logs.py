@@ -31,6 +31,8 @@ def _missing_indexes(windows: list[Reading], view: ClusterView) -> Iterator[str]
     held = {index for server in view.servers.values() for index in _held(server)}
     columns = {head["index"] for window in windows for head in window["heads"]}
     lines = {line["index"] for window in windows for line in window["lines"]}
+    # Unusual entries may cut the line of the newest one.
+    lines |= {line["index"] for line in windows[0]["allLines"][-1:]}
     if held - columns:
         yield f"log: there are no columns for {sorted(held - columns)}"
     if lines and held - lines:
@@ -61,7 +63,7 @@ def _window(window: Reading, view: ClusterView) -> Iterator[str]:
             yield f"commit: {name} is at {server.commit_index}, and has bars after {row['bars']}"
     for index in {line["index"] for line in window["lines"]}:
         yield from _lines([it for it in window["lines"] if it["index"] == index], index, view)
-    yield from _gaps(window["allLines"], view)
+    yield from _gaps(window["allLines"], window["omission"], view)
 
 
 def _row(
@@ -122,25 +124,29 @@ def _labels(row: Reading, server: ServerView, view: ClusterView) -> Iterator[str
         yield f"log: the row of {server.id} says {text.strip()!r}"
 
 
-def _gaps(lines: list[Reading], view: ClusterView) -> Iterator[str]:
-    """Wherever the list skips indexes, and only there, it has a dashed line and names them.
+def _gaps(lines: list[Reading], omission: str, view: ClusterView) -> Iterator[str]:
+    """Wherever the list skips indexes, and only there, it has a dashed line, and it says so.
 
-    Only a conflict may take the row of that text.
+    It may count the unusual entries that it leaves out instead.
     """
-    servers = view.servers.values()
-    lists_conflict = any(
-        len({it.log[line["index"]] for it in servers if line["index"] in _held(it)}) > 1
-        for line in lines
-    )
+    skipped: list[int] = []
     for line, next_line in zip_longest(lines, lines[1:]):
         gap = range(line["index"] + 1, (next_line or line)["index"])
-        numbers = {int(number) for number in re.findall(r"\d+", line["gap"])}
-        is_true = numbers == {*gap[:1], *gap[-1:]} or (lists_conflict and not line["gap"])
-        if "no-op" in line["gap"]:
-            entries = [it.log[index] for it in servers for index in gap if index in _held(it)]
-            is_true = is_true and all(entry.command is None for entry in entries)
-        if not is_true or line["isDashed"] != bool(gap):
-            yield f"log: the list skips {list(gap)}, and says {line['gap']!r}"
+        skipped += gap
+        if line["isDashed"] != bool(gap):
+            yield f"log: the list skips {list(gap)}, and has the wrong line after {line['index']}"
+    if re.search("red entr|repeat|conflict", omission):
+        return
+    numbers = {int(number) for number in re.findall(r"\d+", omission)}
+    is_true = numbers == (
+        {len(skipped)} if "between" in omission else {*skipped[:1], *skipped[-1:]}
+    )
+    if "no-op" in omission:
+        servers = view.servers.values()
+        entries = [it.log[index] for it in servers for index in skipped if index in _held(it)]
+        is_true = is_true and all(entry.command is None for entry in entries)
+    if not is_true:
+        yield f"log: the list skips {skipped}, and says {omission!r}"
 
 
 def _cell(cell: Reading, server: ServerView, *, has_list: bool) -> Iterator[str]:

@@ -125,7 +125,7 @@ def check_rows(layout: LogPictureLayout, view: ClusterView) -> None:
         boxes = [box for box in picture.boxes if box.top < name.y < box.top + box.height]
         cells = [box for box in boxes if box.hover.startswith(f"{server.id}, index")]
         held = [index for index in layout.indexes if holds(log, index)]
-        bars = [box.left + box.width for box in boxes if box.fill == "ink"]
+        bars = [box.left + box.width for box in boxes if box.fill == "soft"]
         for index, cell in zip(held, cells, strict=True):
             assert columns.setdefault(index, cell.left) == cell.left
             inside = written([text for text in picture.texts if overlap(bounds(text), cell)])
@@ -139,9 +139,8 @@ def check_rows(layout: LogPictureLayout, view: ClusterView) -> None:
                 assert inside == str(term)
             elif isinstance(command, Set):
                 assert inside == f"{term}{command.key}={command.value}"
-            assert cell.fill == (
-                term_tint(term, FAINT_PERCENT) if cell.outline else term_tint(term)
-            )
+            is_faint = cell.outline in ("uncommitted", "skipped")
+            assert cell.fill == (term_tint(term, FAINT_PERCENT) if is_faint else term_tint(term))
             assert cell.outline or index <= server.known_committed
             assert cell.outline != "uncommitted" or index > server.known_committed
             has_bar = any(0 <= bar - cell.left - cell.width < 2 for bar in bars)

@@ -4,20 +4,22 @@ export const SHORT_VALUE = 2;
 export const LONGEST_BOLD_VALUE = 30;
 export const COLUMNS_AHEAD = 5;
 export const LAGGING_COLUMNS = 8;
+export const RED_FATES = ["will be overwritten", "lost"];
 export const STRUCK_FATES = ["will be overwritten", "lost", "skipped"];
+export const NOTE_SHARE = 0.45;
 export const TITLE = "Logs";
 export const SAVED_TITLE = "Saved logs";
 export const COMMIT_BAR = "commit index";
 export const APPLIED_BAR = "last applied";
 export const NOT_KNOWN_COMMITTED = "not known to be committed";
 export const DASH_LEGEND = "dashed: not known to be committed";
-export const SHORT_DASH_LEGEND = "dashed: beyond it";
 export const DOT_LEGEND = "● confirmed";
 export const UNSYNCED_LEGEND = "* not synced";
 export const SAVED_DASH_LEGEND = "dashed: saved, but not applied";
 export const HOLLOW_LEGEND = "hollow L: a leader that can't commit";
 export const DOWN = "down";
 export const HALTED = "halted";
+export const CUT_OFF = "cut off";
 export const SNAPSHOT = "snapshot";
 /** @param {{ index: unknown }} fields */
 export const SNAPSHOT_END = (fields) => `to ${fields.index}`;
@@ -31,14 +33,22 @@ export const LOSS_FROM = (fields) => `${fields.note} from ${fields.index}`;
 /** @param {{ index: unknown }} fields */
 export const ONE_NO_OP = (fields) => `#${fields.index} is a no-op`;
 /** @param {{ first: unknown, last: unknown }} fields */
-export const SEVERAL_NO_OPS = (fields) => `${fields.first}–${fields.last} are no-ops`;
+export const SEVERAL_NO_OPS = (fields) => `#${fields.first}–${fields.last} are no-ops`;
 /** @param {{ index: unknown }} fields */
 export const ONE_UNLISTED = (fields) => `#${fields.index} not listed`;
 /** @param {{ first: unknown, last: unknown }} fields */
-export const SEVERAL_UNLISTED = (fields) => `${fields.first}–${fields.last} not listed`;
+export const SEVERAL_UNLISTED = (fields) => `#${fields.first}–${fields.last} not listed`;
+/** @param {{ count: unknown }} fields */
+export const UNLISTED_BETWEEN = (fields) => `${fields.count} in between not listed`;
+/** @param {{ count: unknown, noun: unknown }} fields */
+export const UNLISTED_KIND = (fields) => `${fields.count} ${fields.noun} not listed`;
+/** @type {Record<string, string>} */
+export const UNUSUAL_NOUNS = {"red": ["red entry", "red entries"], "repeat": ["repeat", "repeats"], "conflict": ["conflict", "conflicts"]};
 export const SKIPPED_NOTE = "skipped as a repeat";
 export const RETRY = "retry";
 /** @param {{ index: unknown, term: unknown }} fields */
 export const RETRY_OF = (fields) => `retry of #${fields.index} from term ${fields.term}`;
+/** @param {{ index: unknown }} fields */
+export const SHORT_RETRY_OF = (fields) => `retry of #${fields.index}`;
 /** @param {{ note: unknown }} fields */
 export const RETRY_WITH_NOTE = (fields) => `retry · ${fields.note}`;

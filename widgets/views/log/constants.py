@@ -12,7 +12,10 @@ COLUMNS_AHEAD = 5
 """How many columns follow the last index of the list, if some log is longer."""
 LAGGING_COLUMNS = 8
 """A log that ends this many columns early says so. With fewer, the note would flicker."""
-STRUCK_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.LOST, Fate.SKIPPED)
+RED_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.LOST)
+STRUCK_FATES = (*RED_FATES, Fate.SKIPPED)
+NOTE_SHARE = 0.45
+"""If a line must be cut, its note has a wording that takes at most this share of the width."""
 
 # ---- titles and legends
 
@@ -22,7 +25,6 @@ COMMIT_BAR = "commit index"
 APPLIED_BAR = "last applied"
 NOT_KNOWN_COMMITTED = "not known to be committed"
 DASH_LEGEND = f"dashed: {NOT_KNOWN_COMMITTED}"
-SHORT_DASH_LEGEND = "dashed: beyond it"
 DOT_LEGEND = "● confirmed"
 UNSYNCED_LEGEND = "* not synced"
 SAVED_DASH_LEGEND = "dashed: saved, but not applied"
@@ -32,6 +34,7 @@ HOLLOW_LEGEND = "hollow L: a leader that can't commit"
 
 DOWN = "down"
 HALTED = "halted"
+CUT_OFF = "cut off"
 SNAPSHOT = "snapshot"
 SNAPSHOT_END = "to {index}"
 EMPTY_LOG = "empty"
@@ -42,10 +45,19 @@ LOSS_FROM = "{note} from {index}"
 # ---- the list of commands
 
 ONE_NO_OP = "#{index} is a no-op"
-SEVERAL_NO_OPS = "{first}–{last} are no-ops"
+SEVERAL_NO_OPS = "#{first}–{last} are no-ops"
 ONE_UNLISTED = "#{index} not listed"
-SEVERAL_UNLISTED = "{first}–{last} not listed"
+SEVERAL_UNLISTED = "#{first}–{last} not listed"
+UNLISTED_BETWEEN = "{count} in between not listed"
+UNLISTED_KIND = "{count} {noun} not listed"
+UNUSUAL_NOUNS = {
+    "red": ("red entry", "red entries"),
+    "repeat": ("repeat", "repeats"),
+    "conflict": ("conflict", "conflicts"),
+}
+"""The kinds of entries that are listed before the latest ones, the most important first."""
 SKIPPED_NOTE = "skipped as a repeat"
 RETRY = "retry"
 RETRY_OF = "retry of #{index} from term {term}"
+SHORT_RETRY_OF = "retry of #{index}"
 RETRY_WITH_NOTE = "retry · {note}"

@@ -1,149 +1,142 @@
-// Chooses the lines of the list below the logs, in the same order as picture_list.py.
+// Chooses the lines of the list below the logs, and their rows, as line_choice.py does.
 //
-// A list that was scrolled has consecutive indexes. At the newest entry, it prefers conflicts and
-// writes, so it may have gaps, and says what each one skips. Only the newest conflict may take the
-// row of that text, which leaves a dashed line.
+// A list that was scrolled has consecutive indexes. At the newest entry, it takes the unusual
+// entries in view first, and then prefers writes, so it may have gaps. To make room for an unusual
+// entry, it cuts long commands rather than listing fewer.
 
+import { RED_FATES, UNUSUAL_NOUNS } from "./constants.js";
 import { isBookkeeping, range } from "./log_layout.js";
 import { LOG } from "./texts.js";
 
 /** @import { Line } from "./log_layout.js" */
-/** @import { FittedLine, LogLines } from "./log_lines.js" */
-
-/** @param {FittedLine[]} lines */
-export function rowsOf(lines) {
-  return lines.reduce((total, { rows }) => total + rows, 0);
-}
+/** @import { LogLines } from "./log_lines.js" */
 
 /**
- * The lines of `anchor`, and as many others as fit.
+ * The lines of `anchor` and as many others as fit, each with the number of rows that it gets.
  * @param {LogLines} logLines @param {number} anchor
  */
 export function chooseLines(logLines, anchor) {
-  const { state, columns } = logLines.layout;
-  const indexesInView = columns.map(({ index }) => index).reverse();
-  const choice = new LineChoice(logLines, anchor, anchor === state.newest ? indexesInView : []);
-  choice.addConflicts();
-  choice.addWrites();
-  const earlierIndex = choice.addIndexes(range(state.first, anchor - 1).reverse());
-  const laterIndex = choice.addIndexes(range(anchor + 1, state.last));
-  choice.closeGaps();
-  if (earlierIndex) choice.addBeginning(earlierIndex);
-  if (laterIndex) choice.addBeginning(laterIndex);
-  return choice.withGaps().map((line) => ({
-    ...line,
-    isPartial: line.isPartial || choice.missingAt(line.index).length > 0,
-  }));
+  const { state, listRows } = logLines.layout;
+  const inView = anchor === state.newest ? linesInView(logLines) : [];
+  const unusual = unusualLines(logLines, inView);
+  const chosen = new Set(logLines.at(anchor).toReversed());
+  for (const group of unusualGroups(unusual, inView))
+    if (new Set([...chosen, ...group]).size <= listRows) for (const line of group) chosen.add(line);
+  // An index that overflows the list by itself scrolls, unless that would hide an unusual one.
+  const isAlone = chosen.size === logLines.at(anchor).length;
+  const fitWhole = logLines.rowsOf(chosen) <= listRows;
+  if (isAlone && !fitWhole)
+    return new Map([...chosen].map((line) => [line, logLines.rowsOf([line])]));
+
+  const usual = usualOrder(logLines, anchor, inView);
+  // Conflicting commands may differ only at their ends, so no ordinary line cuts them.
+  const hasConflict = [...chosen].some(({ index }) => logLines.at(index).length > 1);
+  const wantedCount = fitWhole && hasConflict ? 0 : countStarted(logLines, usual);
+  for (const line of usual.filter((line) => !unusual.includes(line))) {
+    if (chosen.size >= wantedCount && logLines.rowsOf(chosen) >= listRows) break;
+    chosen.add(line);
+  }
+  return shareRows(logLines, [...chosen]);
 }
 
-class LineChoice {
-  /**
-   * @param {LogLines} logLines @param {number} anchor
-   * @param {number[]} candidates The indexes that may be listed beyond a gap, the newest first.
-   */
-  constructor(logLines, anchor, candidates) {
-    this.logLines = logLines;
-    this.layout = logLines.layout;
-    this.anchor = anchor;
-    this.candidates = candidates;
-    this.lines = logLines.wholeAt(anchor);
-    this.add(this.lines); // This adds their retries.
-  }
-
-  /** Adds the writes that conflict with another entry. */
-  addConflicts() {
-    const conflicts = this.candidates.filter((index) => this.layout.linesAt(index).length > 1);
-    for (const index of conflicts) {
-      const writes = this.missingAt(index).filter(isWrite).reverse();
-      for (const line of writes)
-        if (!this.add([line], { reservesGaps: index !== conflicts[0] })) return;
-    }
-  }
-
-  addWrites() {
-    const earlierIndexes = this.candidates.filter((index) => index < this.anchor);
-    this.addIndexes(earlierIndexes.filter((index) => this.layout.linesAt(index).some(isWrite)));
-  }
-
-  /** Adds indexes until one does not fit, and returns that one. @param {number[]} indexes */
-  addIndexes(indexes) {
-    for (const index of indexes) if (!this.add(this.missingAt(index))) return index;
-    return null;
-  }
-
-  /** Fills each gap of one index, since its line may need no more room than the gap's text. */
-  closeGaps() {
-    const indexes = new Set(this.lines.map(({ index }) => index));
-    for (const index of this.candidates)
-      if (indexes.has(index - 1) && indexes.has(index + 1)) this.add(this.missingAt(index));
-  }
-
-  /** Fills the remaining rows with the beginning of an index's lines. @param {number} index */
-  addBeginning(index) {
-    const freeRows = this.layout.listRows - rowsOf(this.withGaps());
-    // One more row becomes free if these lines close a gap.
-    for (const rows of [freeRows + 1, freeRows])
-      if (this.add(this.logLines.cutTo(this.missingAt(index), rows))) return;
-  }
-
-  /**
-   * Adds lines with their retries if all of them fit, and returns whether they did.
-   * @param {FittedLine[]} newLines
-   */
-  add(newLines, { reservesGaps = true } = {}) {
-    const lines = [...this.lines];
-    const retries = newLines.flatMap((line) => this.retryOf(line) ?? []);
-    for (const line of [...newLines, ...retries]) if (!includes(lines, line)) lines.push(line);
-    lines.sort((a, b) => a.index - b.index || (b.entry?.term ?? 0) - (a.entry?.term ?? 0));
-    const gaps = lines.filter(({ index }, place) => lines[place + 1]?.index > index + 1);
-    const fits = rowsOf(lines) + (reservesGaps ? gaps.length : 0) <= this.layout.listRows;
-    if (fits) this.lines = lines;
-    return fits;
-  }
-
-  /**
-   * The line in which a client has repeated a write that will be overwritten. Without it, the
-   * write would seem to be lost.
-   * @param {Line} line
-   */
-  retryOf(line) {
-    const request = line.entry?.request;
-    if (!request || !isOverwritten(line)) return undefined;
-    const isRetry = (/** @type {Line} */ other) =>
-      other.entry?.request === request && !isOverwritten(other);
-    const indexes = this.candidates.filter((index) => this.layout.linesAt(index).some(isRetry));
-    return indexes.length ? this.logLines.wholeAt(Math.min(...indexes)).find(isRetry) : undefined;
-  }
-
-  /** @param {number} index */
-  missingAt(index) {
-    return this.logLines.wholeAt(index).filter((line) => !includes(this.lines, line));
-  }
-
-  /** The lines, each with the text on the gap after it. @returns {FittedLine[]} */
-  withGaps() {
-    const { lines } = this;
-    let freeRows = this.layout.listRows - rowsOf(lines);
-    return lines.map((line, place) => {
-      const nextIndex = lines[place + 1]?.index ?? line.index;
-      if (nextIndex <= line.index + 1) return line;
-      if (freeRows <= 0) return { ...line, gap: "" };
-      freeRows -= 1;
-      return { ...line, gap: this.gapText(line.index + 1, nextIndex - 1), rows: line.rows + 1 };
-    });
-  }
-
-  /** @param {number} first @param {number} last */
-  gapText(first, last) {
-    const indexes = range(first, last);
-    const areNoOps = indexes.every((index) => this.layout.linesAt(index).every(isNoOp));
-    return areNoOps ? LOG.unlistedNoOps(first, last) : LOG.unlisted(first, last);
-  }
+/**
+ * What these lines leave out: the most important unusual entries in view, or else their gaps.
+ * @param {LogLines} logLines @param {Line[]} lines
+ */
+export function omissionOf(logLines, lines) {
+  const isListed = (/** @type {Line} */ { index, entry }) =>
+    lines.some((line) => line.index === index && line.entry === entry);
+  const unlisted = unusualLines(logLines, linesInView(logLines)).filter((line) => !isListed(line));
+  const kinds = unlisted.map((line) => unusualKind(logLines, line));
+  if (kinds.length) return LOG.unlistedKind(kinds[0], kinds.lastIndexOf(kinds[0]) + 1);
+  const skipped = lines.flatMap(({ index }, place) =>
+    range(index + 1, lines[place + 1]?.index - 1),
+  );
+  if (!skipped.length) return "";
+  const [first, last] = [Math.min(...skipped), Math.max(...skipped)];
+  if (last - first >= skipped.length) return LOG.unlistedBetween(skipped.length);
+  const areNoOps = skipped.every((index) => logLines.at(index).every(isNoOp));
+  return areNoOps ? LOG.unlistedNoOps(first, last) : LOG.unlisted(first, last);
 }
 
-/** @param {Line[]} lines @param {Line} line */
-function includes(lines, { index, entry }) {
-  return lines.some((line) => line.index === index && line.entry === entry);
+/** The lines of all columns, the newest first. @param {LogLines} logLines */
+function linesInView(logLines) {
+  return logLines.layout.columns.flatMap(({ index }) => logLines.at(index)).reverse();
+}
+
+/** A key of UNUSUAL_NOUNS, or "". @param {LogLines} logLines @param {Line} line */
+function unusualKind(logLines, line) {
+  if (RED_FATES.includes(line.fate)) return "red";
+  if (line.isRetry || line.fate === "skipped") return "repeat";
+  return isWrite(line) && logLines.at(line.index).length > 1 ? "conflict" : "";
+}
+
+/** The unusual lines by kind, with writes first. @param {LogLines} logLines @param {Line[]} lines */
+function unusualLines(logLines, lines) {
+  const writesFirst = lines.toSorted((a, b) => Number(isWrite(b)) - Number(isWrite(a)));
+  return Object.keys(UNUSUAL_NOUNS).flatMap((kind) =>
+    writesFirst.filter((line) => unusualKind(logLines, line) === kind),
+  );
+}
+
+/**
+ * Lines that are listed together or not at all. Without its retry, a write that will be
+ * overwritten would seem to be lost. The entries that retries name come last.
+ * @param {Line[]} unusual @param {Line[]} inView
+ */
+function unusualGroups(unusual, inView) {
+  const groups = unusual.map((line) => {
+    const request = isOverwritten(line) && line.entry?.request;
+    const retry = inView.findLast((it) => it.entry?.request === request && !isOverwritten(it));
+    return request && retry ? [line, retry] : [line];
+  });
+  const isNamed = (/** @type {Line} */ { entry }) =>
+    unusual.some(({ original }) => original && original.entry === entry);
+  const originals = inView.filter((line) => isNamed(line) && !unusual.includes(line));
+  return [...groups, ...originals.map((line) => [line])];
+}
+
+/**
+ * The lines in the order in which they fill the list: the anchor's, those in view before it, and
+ * then its neighbours. A run of no-ops and sessions gives way to earlier writes.
+ * @param {LogLines} logLines @param {number} anchor @param {Line[]} inView
+ */
+function usualOrder(logLines, anchor, inView) {
+  const { state, listRows } = logLines.layout;
+  const writes = new Set(inView.filter(isWrite).map(({ index }) => index));
+  const isPreferred = (/** @type {number} */ index) =>
+    writes.has(index) || (writes.has(index - 1) && (writes.has(index + 1) || index + 1 === anchor));
+  const indexes = new Set([
+    anchor,
+    ...inView.map(({ index }) => index).filter((index) => index < anchor && isPreferred(index)),
+    ...range(Math.max(state.first, anchor - listRows), anchor - 1).reverse(),
+    ...range(anchor + 1, Math.min(state.last, anchor + listRows)),
+  ]);
+  // Of conflicting entries, the older one has the note, so it comes first.
+  return [...indexes].flatMap((index) => logLines.at(index).toReversed());
+}
+
+/** How many of these lines begin within the list. @param {LogLines} logLines @param {Line[]} lines */
+function countStarted(logLines, lines) {
+  let freeRows = logLines.layout.listRows;
+  for (const [place, line] of lines.entries()) {
+    if (freeRows <= 0) return place;
+    freeRows -= logLines.rowsOf([line]);
+  }
+  return lines.length;
+}
+
+/** Each line gets a row, and the first ones the rest. @param {LogLines} logLines @param {Line[]} lines */
+function shareRows(logLines, lines) {
+  let spareRows = logLines.layout.listRows - lines.length;
+  /** @type {Map<Line, number>} */
+  const rowsByLine = new Map();
+  for (const line of lines) {
+    const rows = Math.min(logLines.rowsOf([line]), 1 + spareRows);
+    spareRows -= rows - 1;
+    rowsByLine.set(line, rows);
+  }
+  return rowsByLine;
 }
 
 /** @param {Line} line */

@@ -16,7 +16,7 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.palette import term_tint
+from widgets.palette import ON_DEEP, term_deep, term_tint
 from widgets.text.cluster_status import lacks_majority
 from widgets.text.commands import cell_text, checksum_suffix, line_text, server_ranges
 from widgets.text.format import clip
@@ -36,6 +36,8 @@ from widgets.views.log.constants import (
     COLUMNS_AHEAD,
     COMMIT_BAR,
     CONTINUATION,
+    CUT_OFF,
+    DASH_LEGEND,
     DOT_LEGEND,
     DOWN,
     EMPTY_LOG,
@@ -44,9 +46,9 @@ from widgets.views.log.constants import (
     LAGGING_COLUMNS,
     LOG_END,
     LOSS_FROM,
+    RED_FATES,
     SAVED_DASH_LEGEND,
     SAVED_TITLE,
-    SHORT_DASH_LEGEND,
     SHORT_VALUE,
     SKIPPED_NOTE,
     SNAPSHOT,
@@ -65,6 +67,7 @@ from widgets.views.log.log_lines import (
 )
 from widgets.views.log.logs import (
     LogSource,
+    cut_off_servers,
     extent,
     first_conflicts,
     is_bookkeeping,
@@ -78,10 +81,10 @@ from widgets.views.log.logs import (
 from widgets.views.log.picture_list import (
     GAP_PX,
     PADDING_PX,
-    RED_FATES,
     PictureList,
     command_colour,
 )
+from widgets.views.ring.constants import PAUSED_NOTE
 
 BAR_PX = 3
 DOT_RADIUS_PX = 2.5
@@ -89,17 +92,19 @@ STAR_PX = 11
 NARROWEST_CELL_EM = 1.8
 CORNER_SCALE = 0.85
 """The size of the term in a cell's corner, relative to other text."""
-FAINT_PERCENT = 12
-"""The opacity of a cell that has an outline."""
+FAINT_PERCENT = 9
+"""The opacity of a cell that is not known to be committed, or was skipped."""
+LEADER_RADIUS_EM = 0.6
+LONGEST_OMISSION = "00 in between not listed"
 LONGEST_HOVER = 100
 
 DASH_LEGENDS = {
-    LogSource.REPORTED: SHORT_DASH_LEGEND,
+    LogSource.REPORTED: DASH_LEGEND,
     LogSource.SAVED: SAVED_DASH_LEGEND,
 }
 OUTLINE_LEGENDS = {
-    "will be overwritten": "red: will be overwritten",
-    "lost": "red: lost",
+    "will be overwritten": "red outline: will be overwritten",
+    "lost": "red outline: lost",
     "skipped": f"thin border: {SKIPPED_NOTE}",
 }
 """The legend for each outline other than the dashes of an uncommitted entry."""
@@ -144,10 +149,12 @@ class LogPictureLayout:
         self._bar_name = COMMIT_BAR if self._source is LogSource.REPORTED else APPLIED_BAR
         servers = view.servers.values()
         self._latest_term = max(max(server.current_term, server.log.end[0]) for server in servers)
-        self._status_left = (
-            MARGIN_PX + max(space.measure("", server.id) for server in servers) + PADDING_PX
-        )
-        self._left = self._status_left + space.measure(HALTED) + PADDING_PX
+        self._cut_off = cut_off_servers(view)
+        name_px = max(space.measure("", server.id) for server in servers)
+        self._mark_x = MARGIN_PX + name_px + 1 + LEADER_RADIUS_EM * space.text_px
+        # There is room for each condition, so that no fault moves the columns of a live plot.
+        status_px = CORNER_SCALE * max(map(space.measure, (HALTED, PAUSED_NOTE, CUT_OFF)))
+        self._left = self._mark_x + LEADER_RADIUS_EM * space.text_px + status_px + GAP_PX
         self._right = space.width_px - MARGIN_PX
         self._shrunk_indexes: set[Index] = set()
         """The columns that show only terms, to leave room for the commands of the others."""
@@ -272,8 +279,8 @@ class LogPictureLayout:
         if self._listable_lines and not self.has_commands:
             self.command_list = self._list_above_notes(legend, top)
             shapes += self.command_list.shapes(top + GAP_PX)
-            top += GAP_PX + self.command_list.row_count(self.listed_lines) * space.line_px
-        notes = self._notes(self.listed_lines, legend, top + PADDING_PX)
+            top += GAP_PX + self.command_list.row_count * space.line_px
+        notes = self._notes(self.listed_lines, self.command_list.omission, legend, top + PADDING_PX)
         height = top + PADDING_PX + len(notes) * space.line_px
         return Picture(TITLES[self._source], space.width_px, height, [*shapes, *notes])
 
@@ -311,8 +318,9 @@ class LogPictureLayout:
             if label := self._first_fitting_label([*span["wordings"], ""], right - left - 2):
                 yield Text(left + 2, top + space.line_px / 2 - 2, space.text_px, label)
 
-    def _notes(self, listed_lines: list[LogLine], legend: str, top: float) -> list[Text]:
-        omissions = " ".join([self._omission_note(listed_lines), *self._conflict_notes()])
+    def _notes(self, listed: list[LogLine], unlisted: str, legend: str, top: float) -> list[Text]:
+        sentences = [unlisted and f"{unlisted}.", self._omission_note(listed)]
+        omissions = " ".join([*sentences, *self._conflict_notes()])
         losses = lost_wordings(self._view)[:1]
         return self._space.notes([*losses, omissions.strip(), self._retry_note(), legend], top)
 
@@ -385,16 +393,22 @@ class LogPictureLayout:
     def _name_shapes(self, server: ServerView, y: float) -> Iterator[Shape]:
         size = self._space.text_px
         yield Text(MARGIN_PX, y, size, strong=server.id)
-        if not server.alive:
-            status = HALTED if server.halted else DOWN
-            yield Text(self._status_left, y, size, status, colour="soft")
-        elif server.role is Role.LEADER:
+        small = CORNER_SCALE * size
+        if server.alive and server.role is Role.LEADER:
             has_majority = not lacks_majority(self._view, server)
-            radius = 0.6 * size
-            x = self._status_left + radius
-            yield Disc(x, y, radius, "ink", is_filled=has_majority)
-            colour = "paper" if has_majority else "ink"
-            yield Text(x, y, CORNER_SCALE * size, strong="L", colour=colour, anchor="middle")
+            deep = term_deep(server.current_term)
+            yield Disc(self._mark_x, y, LEADER_RADIUS_EM * size, deep, is_filled=has_majority)
+            colour = ON_DEEP if has_majority else "ink"
+            yield Text(self._mark_x, y, small, strong="L", colour=colour, anchor="middle")
+        if condition := self._condition(server):
+            yield Text(self._left - PADDING_PX, y, small, condition, colour="bad", anchor="end")
+
+    def _condition(self, server: ServerView) -> str:
+        if not server.alive:
+            return HALTED if server.halted else DOWN
+        if server.paused:
+            return PAUSED_NOTE
+        return CUT_OFF if server.id in self._cut_off else ""
 
     def _row_shapes(self, server: ServerView, top: float) -> Iterator[Shape]:
         log = server.log
@@ -420,7 +434,7 @@ class LogPictureLayout:
         if server.alive and server.commit_index and is_in_view:
             left = self._edge_after(server.commit_index) - BAR_PX
             hover = f"{server.id}'s {self._bar_name} is {server.commit_index:,}"
-            yield Box(left, top + 1, BAR_PX, self._row_px - 2, "ink", hover=hover)
+            yield Box(left, top + 1, BAR_PX, self._row_px - 2, "soft", hover=hover)
 
     def _texts_after_log(self, server: ServerView, y: float) -> Iterator[Text]:
         last = server.log.last_index
@@ -458,7 +472,8 @@ class LogPictureLayout:
         left = self._edge_after(line.index - 1) + 1
         width = self._edge_after(line.index) - left - 1
         outline = _outline(server, line)
-        fill = term_tint(line.entry.term, FAINT_PERCENT) if outline else term_tint(line.entry.term)
+        is_faint = outline and line.fate not in RED_FATES
+        fill = term_tint(line.entry.term, FAINT_PERCENT) if is_faint else term_tint(line.entry.term)
         return Box(left, top + 1, width, self._row_px - 2, fill, outline, f"{server.id}, {hover}")
 
     def _corner_marks(self, server: ServerView, index: Index, box: Box) -> Iterator[Shape]:
@@ -498,17 +513,25 @@ class LogPictureLayout:
     # ---- the list
 
     def _list_above_notes(self, legend: str, top: float) -> PictureList:
-        """The list that fits between `top` and the notes, leaving room for a note on omissions."""
+        """The list that fits between `top` and the notes, leaving room for those on omissions."""
+        for unlisted in ("", LONGEST_OMISSION):
+            # To reserve room for these notes, assume that only one line will be listed.
+            notes = self._notes(self._listable_lines[:1], unlisted, legend, 0)
+            notes_px = self._space.line_px * len(notes)
+            room = self._space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
+            command_list = self._list_within(room)
+            if not command_list.omission:
+                break
+        return command_list
+
+    def _list_within(self, room: int) -> PictureList:
         space = self._space
         lines = self._listable_lines
-        # To reserve room for the note on omissions, assume that only one line will be listed.
-        notes_px = space.line_px * len(self._notes(lines[:1], legend, 0))
-        room = space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
         command_list = PictureList(lines, space, VALUE_LINES)
         if self._chosen_indexes:
             if space.height_px is not None:
                 command_list.keep_first(room)
-        elif len(lines) > room or command_list.row_count(lines) > room:
+        elif len(lines) > room or command_list.row_count > room:
             # Not all commands fit, so cut long values: one command gets at most half of the rows.
             command_list = PictureList(lines, space, min(max(room // 2 - 1, 1), VALUE_LINES))
             command_list.keep_newest(self._newest_index, room)

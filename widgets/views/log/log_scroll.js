@@ -9,7 +9,7 @@ import { LOG } from "./texts.js";
 
 /** How far a wheel or a finger moves for one index. */
 const STEP_PX = 18;
-const NARROWEST_THUMB = 0.1;
+const NARROWEST_THUMB = 0.2;
 /** @type {Record<string, number>} */
 const KEY_STEPS = { ArrowLeft: -1, ArrowUp: -1, ArrowRight: 1, ArrowDown: 1 };
 
@@ -109,14 +109,14 @@ export class LogScroll {
   /** Moves the slider, and asks for the entries around the position. @param {LogLines} lines */
   update(lines) {
     this.lines = lines;
-    const { columns, capacity } = lines.layout;
+    const { columns, capacity, isScrolling } = lines.layout;
     const share = columns.length / (this.end - this.begin + 1);
     const thumb = Math.round(100 * Math.max(NARROWEST_THUMB, Math.min(0.9, share)));
     setAttributes(this.slider, {
       min: this.begin,
       max: this.end,
       style: `--thumb: ${thumb}%`,
-      "data-all-in-view": share >= 1 && this.isAtNewest,
+      "data-all-in-view": !isScrolling && this.isAtNewest,
     });
     this.slider.value = `${this.cursor}`;
     const { last, count } = this.windowFor(capacity);

@@ -11,16 +11,18 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from raftcore.explain.connectivity import can_commit
+from raftcore.explain.connectivity import can_commit, connected_groups
 from raftcore.explain.fates import Fate, entry_fate, fate_wordings, may_have_lost
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.commands import line_text
 from widgets.text.format import clip
+from widgets.text.quorums import shown_configuration
 from widgets.view_data.log_search import first_conflict, holds
 
 LONGEST_LOST_COMMAND = 40
@@ -126,6 +128,17 @@ def first_conflicts(view: ClusterView) -> list[Index]:
     reference = most_up_to_date(view)
     indexes = {first_conflict(server.log, reference) for server in view.servers.values()}
     return sorted(index for index in indexes if index)
+
+
+def cut_off_servers(view: ClusterView) -> set[ServerId]:
+    """The servers on those sides of a partition that have no majority of the voters."""
+    if not view.cut_ms:
+        return set()
+    sides = connected_groups(list(view.servers), view.cut_ms)
+    if len(sides) == 1:
+        return set()
+    configuration = shown_configuration(view)
+    return {name for side in sides if not is_quorum(configuration, side) for name in side}
 
 
 def marked_fate(view: ClusterView, server: ServerView, index: Index) -> Fate | None:

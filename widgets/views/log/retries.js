@@ -45,7 +45,21 @@ export function retryOfColumn(index, layout) {
 export function withRetry(line, retries) {
   const retry = retries.find(({ index, entry }) => index === line.index && entry === line.entry);
   if (!retry || line.fate === "skipped") return line;
-  if (!line.note) return { ...line, note: LOG.retryOf(retry.original), shortNotes: [LOG.retry] };
+  if (!line.note) {
+    const { original } = retry;
+    const shortNotes = [LOG.shortRetryOf(original), LOG.retry];
+    return { ...line, isRetry: true, original, note: LOG.retryOf(original), shortNotes };
+  }
   const [note, ...shortNotes] = [line.note, ...line.shortNotes].map(LOG.retryWith);
-  return { ...line, note, shortNotes };
+  return { ...line, isRetry: true, note, shortNotes };
+}
+
+/**
+ * The line, whose note names the entry that it repeats only if that is one of `lines`.
+ * @param {Line} line @param {Line[]} lines
+ */
+export function amongLines(line, lines) {
+  const { original } = line;
+  if (!original || lines.some(({ entry }) => entry === original.entry)) return line;
+  return { ...line, note: LOG.retry, shortNotes: [] };
 }

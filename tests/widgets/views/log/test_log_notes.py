@@ -128,10 +128,8 @@ def test_the_list_prefers_a_write_to_no_ops_and_says_which_it_skips():
         cluster.time_out(cluster.followers[0])
         cluster.run_for(200)
     texts = picture_texts(cluster)
-    assert "15–19 are no-ops" in texts[texts.index("SET seats 11") + 1]
-    drawn = LogPictureLayout(cluster.view, Space(460, 11, 4)).picture.texts
-    gap = next(text for text in drawn if "no-ops" in text.words)
-    assert [text for text in drawn if text.y == gap.y] == [gap]
+    assert texts[texts.index("SET seats 11") + 1] == "20"
+    assert any(text.startswith("#15–19 are no-ops.") for text in texts)
 
 
 def test_a_write_that_will_be_overwritten_is_listed_only_with_its_retry():

@@ -1,0 +1,139 @@
+"""Chooses the lines of the list below a picture of the logs, as line_choice.js does for the lab.
+
+The list takes the unusual entries first, and then prefers writes, so it may have gaps. To make room
+for an unusual entry, it cuts long commands rather than listing fewer.
+"""
+
+from collections.abc import Callable, Iterator
+from itertools import accumulate, groupby, pairwise
+
+from raftcore.explain.fates import Fate
+from raftcore.vocabulary.basic_types import Index
+from widgets.views.log.constants import (
+    ONE_NO_OP,
+    ONE_UNLISTED,
+    RED_FATES,
+    SEVERAL_NO_OPS,
+    SEVERAL_UNLISTED,
+    UNLISTED_BETWEEN,
+    UNLISTED_KIND,
+    UNUSUAL_NOUNS,
+)
+from widgets.views.log.log_lines import LogLine, request_id
+from widgets.views.log.logs import is_bookkeeping
+
+
+class LineChoice:
+    """Chooses among `candidates`, which are in order. `rows_of` counts a whole line's rows."""
+
+    def __init__(self, candidates: list[LogLine], rows_of: Callable[[LogLine], int]) -> None:
+        self._candidates = candidates
+        self._rows_of = rows_of
+        self._lines_by_index = {
+            index: list(lines) for index, lines in groupby(candidates, lambda line: line.index)
+        }
+        writes_first = sorted(candidates, key=is_write)[::-1]  # and of those, the newest first
+        self._unusual = [
+            line for kind in UNUSUAL_NOUNS for line in writes_first if self._kind(line) == kind
+        ]
+
+    def _kind(self, line: LogLine) -> str:
+        """A key of UNUSUAL_NOUNS, or ""."""
+        if line.fate in RED_FATES:
+            return "red"
+        if line.is_retry or line.fate is Fate.SKIPPED:
+            return "repeat"
+        return "conflict" if is_write(line) and len(self._lines_by_index[line.index]) > 1 else ""
+
+    def rows_by_line(self, anchor: Index, max_rows: int) -> dict[LogLine, int]:
+        """The lines of the last index up to `anchor` and others that fit, with their rows."""
+        earlier_indexes = [index for index in self._lines_by_index if index <= anchor]
+        anchor = max(earlier_indexes, default=self._candidates[0].index)
+        anchor_lines = self._lines_by_index[anchor][::-1]
+        chosen = dict.fromkeys(anchor_lines)
+        for group in self._unusual_groups():
+            if len({*chosen, *group}) <= max_rows:
+                chosen |= dict.fromkeys(group)
+        fit_whole = sum(map(self._rows_of, chosen)) <= max_rows
+        if len(chosen) == len(anchor_lines) and not fit_whole:
+            return {line: self._rows_of(line) for line in chosen}
+
+        usual = self._usual_order(anchor)
+        ends = accumulate(map(self._rows_of, usual[:max_rows]))
+        # Conflicting commands may differ only at their ends, so no ordinary line cuts them.
+        has_conflict = any(len(self._lines_by_index[line.index]) > 1 for line in chosen)
+        wanted_count = 0 if fit_whole and has_conflict else sum(end <= max_rows for end in ends)
+        for line in usual:
+            if line in self._unusual:
+                continue
+            if len(chosen) >= wanted_count and sum(map(self._rows_of, {*chosen, line})) > max_rows:
+                break
+            chosen[line] = None
+        return self._shared_rows(list(chosen), max_rows)
+
+    def _unusual_groups(self) -> Iterator[list[LogLine]]:
+        """Lines that are listed together or not at all. The entries that retries name come last."""
+        for line in self._unusual:
+            yield [line, *self._retries_of(line)[:1]]
+        named = {line.original for line in self._unusual}
+        for line in reversed(self._candidates):
+            if line.entry in named and line not in self._unusual:
+                yield [line]
+
+    def _retries_of(self, line: LogLine) -> list[LogLine]:
+        """Without its retry, a write that will be overwritten would seem to be lost."""
+        request = request_id(line.entry)
+        if not request or line.fate is not Fate.WILL_BE_OVERWRITTEN:
+            return []
+        return [
+            other
+            for other in self._candidates
+            if request_id(other.entry) == request and other.fate is not Fate.WILL_BE_OVERWRITTEN
+        ]
+
+    def _usual_order(self, anchor: Index) -> list[LogLine]:
+        """The order that fills the list. A run of no-ops and sessions gives way to writes."""
+        writes = {line.index for line in self._candidates if is_write(line)} | {anchor}
+        earlier = [index for index in reversed(self._lines_by_index) if index <= anchor]
+        preferred = [it for it in earlier if it in writes or {it - 1, it + 1} <= writes]
+        indexes = dict.fromkeys([*preferred, *earlier, *self._lines_by_index])
+        # Of conflicting entries, the older one has the note, so it comes first.
+        return [line for index in indexes for line in reversed(self._lines_by_index[index])]
+
+    def _shared_rows(self, lines: list[LogLine], max_rows: int) -> dict[LogLine, int]:
+        """Each line gets a row, and the first ones get the rest."""
+        spare_rows = max_rows - len(lines)
+        rows_by_line = {}
+        for line in lines:
+            rows_by_line[line] = min(self._rows_of(line), 1 + spare_rows)
+            spare_rows -= rows_by_line[line] - 1
+        return rows_by_line
+
+    def omission(self, lines: list[LogLine]) -> str:
+        """What these lines leave out: the most important unusual entries, or else their gaps."""
+        listed = {(line.index, line.holders) for line in lines}
+        kinds = [self._kind(it) for it in self._unusual if (it.index, it.holders) not in listed]
+        if kinds:
+            count = kinds.count(kinds[0])
+            one, several = UNUSUAL_NOUNS[kinds[0]]
+            return UNLISTED_KIND.format(count=count, noun=one if count == 1 else several)
+        spans = [range(line.index + 1, later.index) for line, later in pairwise(lines)]
+        gaps = [span for span in spans if span]
+        if len(gaps) > 1:
+            return UNLISTED_BETWEEN.format(count=sum(map(len, gaps)))
+        return self._gap_text(gaps[0]) if gaps else ""
+
+    def _gap_text(self, gap: range) -> str:
+        has_only_no_ops = all(map(self._is_no_op, gap))
+        if len(gap) == 1:
+            template = ONE_NO_OP if has_only_no_ops else ONE_UNLISTED
+            return template.format(index=gap[0])
+        template = SEVERAL_NO_OPS if has_only_no_ops else SEVERAL_UNLISTED
+        return template.format(first=gap[0], last=gap[-1])
+
+    def _is_no_op(self, index: Index) -> bool:
+        return {line.entry.command for line in self._lines_by_index.get(index, ())} == {None}
+
+
+def is_write(line: LogLine) -> bool:
+    return not is_bookkeeping(line.entry)

@@ -94,15 +94,19 @@ export class Menu {
     const discs = [...this.root.querySelectorAll(".server .disc")].map((disc) =>
       disc.getBoundingClientRect(),
     );
-    showBeside(this.node, boxOf(this.subject.anchor), discs, this.topOfLogs());
+    showBeside(this.node, boxOf(this.subject.anchor), discs, this.limits());
   }
 
   /**
-   * The y that the menu must stay above, because the logs show more about the selection, such as
-   * matchIndex.
+   * The lines that the menu stays between. Above it is the scrubber, and below it the logs show
+   * more about the selection, such as matchIndex.
    */
-  topOfLogs() {
+  limits() {
+    const playback = this.root.closest(".rl-lab")?.querySelector(".rl-playback");
     const logs = this.root.closest(".rl-lab-run")?.querySelector(".rl-log");
-    return logs?.checkVisibility() ? logs.getBoundingClientRect().top : Infinity;
+    return {
+      ceiling: playback?.getBoundingClientRect().bottom,
+      floor: logs?.checkVisibility() ? logs.getBoundingClientRect().top : undefined,
+    };
   }
 }

@@ -11,22 +11,23 @@ import {
   insetBox,
   overlap,
   pathBetween,
+  pointAlong,
   pointOn,
 } from "./geometry.js";
 import { reservedBoxes, sideOf } from "./layout.js";
 import { DOT_SIZE, tagSize } from "./marks.js";
 import { heldSize } from "./routes.js";
 
-/** @import { Box, Path, Point, Size } from "./geometry.js" */
+/** @import { Box, Point, Size } from "./geometry.js" */
 /** @import { Place, Routes } from "./routes.js" */
 /** @typedef {{ flight: FlightState, point: Place }} Dot */
 
 const AREA_PER_TAG = 7000; // In square pixels. With more tags, the ring would be hard to read.
 const GAP_PX = 2;
-/** The places to try: shares of a message's path, and distances to the right of it. */
+/** The places to try: shares of a message's way, and distances to the right of it. */
 const SHARES = Array.from({ length: 21 }, (_, step) => step / 20);
-const ASIDES = Array.from({ length: 19 }, (_, step) => 4 * (step - 9));
-const REACH_PX = 20; // A tag whose border is further from its link would seem to be on another.
+const ASIDES = Array.from({ length: 25 }, (_, step) => 4 * (step - 12));
+const REACH_PX = 12; // A tag whose border is further from its link would seem to be on another.
 const ASIDE_COST = 1.5; // A tag slides along its link rather than leaving it.
 /** The middle of a link shows its cut or its one way, and is where people click to select it. */
 const LINK_MIDDLE = { width: 4, height: 4 };
@@ -138,16 +139,18 @@ function freeBoxes(routes, { flight, point }, obstacles) {
   if (!side) return [];
   const room = insetBox(side.box, size.width / 2 + GAP_PX, size.height / 2 + GAP_PX);
   if (room.width === 0) return [];
+  const length = 2 * extent(size, path.unit);
+  // A tag that has no room on its path may pass beside the servers at the path's ends.
+  const reach = path.end - path.start < length + REACH_PX ? ring.edge + REACH_PX : REACH_PX;
   const across = { x: path.unit.y, y: path.unit.x };
-  const asides = ASIDES.filter((aside) => Math.abs(aside) <= extent(size, across) + REACH_PX);
-  const shares = SHARES.filter(
-    (share) => !isCut || alongAt(path, share) + extent(size, path.unit) <= stop,
-  );
+  const asides = ASIDES.filter((aside) => Math.abs(aside) <= extent(size, across) + reach);
+  const furthest = isCut ? stop - length / 2 : path.end;
+  const nearest = isCut ? Math.min(0, furthest) : path.start;
   const servers = [...ring.positions.values()];
   const places = [];
-  for (const share of shares)
+  for (const share of SHARES)
     for (const aside of asides) {
-      const middle = pointOn(path, share, aside);
+      const middle = pointAlong(path, nearest + share * (furthest - nearest), aside);
       const box = boxAround(middle, size);
       const isFree =
         distanceTo(middle, room) === 0 &&
@@ -162,11 +165,6 @@ function freeBoxes(routes, { flight, point }, obstacles) {
 /** How far a box reaches from its middle in a direction. @param {Size} size @param {Point} unit */
 function extent({ width, height }, unit) {
   return (width * Math.abs(unit.x) + height * Math.abs(unit.y)) / 2;
-}
-
-/** @param {Path} path @param {number} share */
-function alongAt({ start, end }, share) {
-  return start + share * (end - start);
 }
 
 /** @param {Box} box @param {Box[]} obstacles */

@@ -59,7 +59,7 @@ def test_menus_and_the_legend_are_not_clipped_and_a_link_between_sides_is_restor
 
 def test_each_message_has_its_actions_and_outdated_ones_are_folded(notebook: Page):
     lab = opened(notebook, BY_HAND)
-    expect(lab.locator(".rl-ring [data-notes=S1]")).to_contain_text("1 of 5")
+    expect(lab.locator(".rl-ring [data-notes=S1]")).to_contain_text(re.compile("needs 2 ?more"))
     expect(lab.locator(".rl-ring .still .flight:visible .count")).to_have_text(["2"] * 4)
     open_tab(lab, "Messages")
     rows = lab.locator(".rl-messages li")

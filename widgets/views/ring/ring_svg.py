@@ -15,31 +15,44 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.regions import region_of
-from widgets.palette import term_colour, term_tint
+from widgets.palette import LIGHT, ON_DEEP, term_colour, term_deep, term_line_colour
 from widgets.text.cluster_status import chances, lacks_majority
 from widgets.text.quorums import current_quorums, shown_configuration
 from widgets.views.ring.constants import CAN_WIN, CANNOT_WIN, MEMBER_NOTES, PAUSED_NOTE
-from widgets.views.ring.servers import groups_of, place, seeks_pre_votes, sides
+from widgets.views.ring.servers import (
+    groups_of,
+    membership_state,
+    missing_votes,
+    place,
+    seeks_pre_votes,
+    sides,
+)
+from widgets.views.ring.words import term_of
 from widgets.views.svg import (
+    ALARM,
     BAD,
     INK,
+    LINE,
     PANEL,
     QUIET,
     SHADE,
     SOFT,
     Point,
+    box,
+    card,
     circle,
-    picture,
     stroke,
     text,
 )
 
 RING_HEIGHT = 395
+"""The height below the card's title."""
+DISC_RADIUS = 31
 RADIUS = 130
 INNER_RADIUS = 85
 OUTER_RADIUS = 172
 """Servers stand at RADIUS. A partition's line passes inside and outside them, at these radii."""
-HELD_RADIUS = 10
+HELD_RADIUS = 12
 GAP = 0.8
 """The extra gap between two sides of a partition, as a share of the gap between two servers."""
 
@@ -50,15 +63,13 @@ def ring_svg(view: ClusterView) -> str:
     angles = angles_of(partition_sides)
     seats = {server: on_circle(angle, RADIUS) for server, angle in angles.items()}
     borders = list(partition_lines(partition_sides, angles))
-    dividers = [
-        stroke(*ends, stroke=BAD, stroke_width=2, stroke_dasharray="6 4") for ends in borders
-    ]
     lines = []
     healthy_link = view.config.healthy_link
     for side in partition_sides:
         for source, target in permutations(side, 2):
             link = view.links.get((source, target), healthy_link)
-            lines.append(half_link(link, healthy_link, seats[source], seats[target]))
+            colour = link_colour(view.servers[source], view.servers[target])
+            lines.append(half_link(link, healthy_link, seats[source], seats[target], colour))
     flights = message_marks(view, seats, borders)
     configuration, verb, groups = current_quorums(view)
     membership = shown_configuration(view)
@@ -77,7 +88,9 @@ def ring_svg(view: ClusterView) -> str:
         for row, line in enumerate(reversed(quorums))
     ]
     moment = text(8, RING_HEIGHT - 7, f"{view.at_ms:,.0f} ms", fill=SOFT, anchor="start")
-    return picture(400, RING_HEIGHT, *lines, *dividers, *discs, *tags, *flights, *captions, moment)
+    majority = membership_state(view)["majority"]
+    shapes = [*lines, *dividers(borders), *discs, *tags, *flights, *captions, moment]
+    return card("Cluster", 400, RING_HEIGHT, *shapes, note=majority and f"majority: {majority}")
 
 
 def angles_of(groups: list[list[ServerId]]) -> dict[ServerId, float]:
@@ -106,6 +119,23 @@ def partition_lines(
         bend = INNER_RADIUS / max(cos((last - first) / 2), INNER_RADIUS / RADIUS)
         corners = [(first, OUTER_RADIUS), (first, bend), (last, bend), (last, OUTER_RADIUS)]
         yield from pairwise(on_circle(*corner) for corner in corners)
+
+
+def dividers(borders: list[tuple[Point, Point]]) -> list[str]:
+    """A dashed line on a pale band, and the word "partition" at its first end."""
+    if not borders:
+        return []
+    bands = [stroke(*ends, stroke=BAD, stroke_width=13, stroke_linecap="round") for ends in borders]
+    lines = [
+        stroke(*ends, stroke=BAD, stroke_width=1.5, stroke_dasharray="4 5") for ends in borders
+    ]
+    x, y = borders[0][0]
+    return [
+        f'<g opacity="0.09">{"".join(bands)}</g>',
+        *lines,
+        box(x - 27, y - 8, 54, 16, rx=8, fill=PANEL, stroke=BAD),
+        text(x, y + 4, "partition", size=11, fill=ALARM),
+    ]
 
 
 def share_before(start: Point, end: Point, border: tuple[Point, Point]) -> float:
@@ -142,10 +172,10 @@ def message_marks(
         if event.id in view.held_ms or awaits_delivery:
             held_counts[min(start, end), max(start, end)] += 1
             continue
-        # Stop 9 pixels before a partition's line, so that the arrow's tip does not cross it.
-        stops = [share_before(start, end, border) - 9 / dist(start, end) for border in borders]
+        # Stop before a partition's line, so that the arrow's tip does not touch it.
+        stops = [share_before(start, end, border) - 14 / dist(start, end) for border in borders]
         share = min([flight_share(event.at_ms, event.deliver_at_ms, view.at_ms), *stops])
-        arrows.append(arrow(start, end, share))
+        arrows.append(arrow(start, end, share, term_line_colour(term_of(event.message))))
     return [*arrows, *held_marks(held_counts)]
 
 
@@ -161,17 +191,19 @@ def held_marks(held_counts: Counter[tuple[Point, Point]]) -> Iterator[str]:
         )
         x, y = next(free_places, places[0])
         used_places.append((x, y))
-        yield circle(x, y, HELD_RADIUS, fill=INK)
-        yield text(x, y + 4, str(count), size=11, bold=True, fill=PANEL)
+        yield box(x - HELD_RADIUS, y - 8, 2 * HELD_RADIUS, 16, rx=8, fill=SOFT)
+        # A pause sign keeps the number from looking like a term.
+        yield from (box(x - left, y - 3.5, 1.7, 7, fill=PANEL) for left in (8, 5))
+        yield text(x + 4, y + 4, str(count), size=11, bold=True, fill=PANEL)
 
 
-def arrow(start: Point, end: Point, share: float) -> str:
+def arrow(start: Point, end: Point, share: float, colour: str) -> str:
     """A message, which points to its receiver."""
     x, y = between(start, end, share)
     heading = degrees(atan2(end[1] - start[1], end[0] - start[0]))
     return (
         f'<path d="M-5 -5 8 0 -5 5z" transform="translate({x:.1f},{y:.1f}) rotate({heading:.0f})" '
-        f'fill="{INK}" stroke="{PANEL}"/>'
+        f'fill="{colour}" stroke="{PANEL}"/>'
     )
 
 
@@ -188,7 +220,14 @@ def between(start: Point, end: Point, share: float) -> Point:
     return start[0] + (end[0] - start[0]) * share, start[1] + (end[1] - start[1]) * share
 
 
-def half_link(link: Link, healthy_link: Link, start: Point, end: Point) -> str:
+def link_colour(*ends: ServerView) -> str:
+    """A leader's links have the colour of its term, and the others recede."""
+    leaders = [server for server in ends if server.role is Role.LEADER]
+    is_led = leaders and all(server.alive for server in ends)
+    return term_colour(leaders[0].current_term) if is_led else LINE
+
+
+def half_link(link: Link, healthy_link: Link, start: Point, end: Point, colour: str) -> str:
     """The half of a link's line at `start`: the direction that leaves it.
 
     As in the lab, it is red if it loses messages, heavy if it is slow, and dotted if it is cut.
@@ -196,9 +235,10 @@ def half_link(link: Link, healthy_link: Link, start: Point, end: Point) -> str:
     if not link.up:
         return stroke(start, between(start, end, 0.46), stroke=BAD, stroke_dasharray="3 5")
     is_lossy = link.loss > healthy_link.loss or link.duplication + link.reordering > 0
-    colour = BAD if is_lossy else QUIET
     width = 2.5 if link.delay_ms[1] > healthy_link.delay_ms[1] else 1
-    return stroke(start, between(start, end, 0.5), stroke=colour, stroke_width=width)
+    return stroke(
+        start, between(start, end, 0.5), stroke=BAD if is_lossy else colour, stroke_width=width
+    )
 
 
 def region_tag(region: str | None, seat: Point) -> str:
@@ -220,15 +260,17 @@ def disc(
     is_mixed: bool,
     can_win: bool | None,
 ) -> str:
-    """A server. Its colour shows the term and its border the role; only a voter is filled.
+    """A server. Its colour shows the term, and is deep for a leader; only a voter is filled.
 
     If the servers run different Rafts (`is_mixed`), a note names this server's. Another note says
     whether it can win an election, unless `can_win` is None.
     """
     x, y = seat
-    colour = term_colour(server.current_term)
     is_voter = place(server.id, configuration) == "voter"
     notes = [PAUSED_NOTE] if server.alive and server.paused else []
+    match missing_votes(server):
+        case [count] if count:  # The captions count the votes of a joint configuration.
+            notes.append(f"needs {count} more")
     if not is_voter:
         notes.append(MEMBER_NOTES[place(server.id, configuration)])
     notes += groups_of(server.id, configuration)
@@ -237,32 +279,48 @@ def disc(
     if can_win is not None:
         notes.append(CAN_WIN if can_win else CANNOT_WIN)
     note = text(x, y + 46, ", ".join(notes), size=11, fill=SOFT)
-    if server.role is None:  # The server is down.
-        body = circle(x, y, 31, fill=SHADE, stroke=QUIET)
-        return (
-            body
-            + text(x, y - 1, server.id, size=13, bold=True, fill=SOFT)
-            + text(x, y + 14, "halted" if server.halted else "down", size=11, fill=SOFT)
-            + circle(x - 25, y - 25, 10, fill=BAD)
-            + text(x - 25, y - 21, "×", bold=True, fill=PANEL)
-            + note
-        )
-    edge = {
-        Role.LEADER: {"stroke": INK, "stroke_width": 4},
-        Role.CANDIDATE: {"stroke": INK, "stroke_width": 2},
-        Role.FOLLOWER: {"stroke": colour, "stroke_width": 2},
-    }[server.role]
+    return (
+        running_disc(view, server, seat, is_voter) if server.alive else down_disc(server, seat)
+    ) + note
+
+
+def down_disc(server: ServerView, seat: Point) -> str:
+    x, y = seat
+    return (
+        circle(x, y, DISC_RADIUS, fill=SHADE, stroke=QUIET, stroke_dasharray="3 3")
+        + text(x, y - 1, server.id, size=13, bold=True, fill=SOFT)
+        + text(x, y + 14, "halted" if server.halted else "down", size=11, fill=SOFT)
+        + circle(x - 25, y - 25, 10, fill=BAD, stroke=PANEL, stroke_width=2)
+        + text(x - 25, y - 21, "×", bold=True, fill=ON_DEEP)
+    )
+
+
+def running_disc(view: ClusterView, server: ServerView, seat: Point, is_voter: bool) -> str:
+    """A disc with a badge for its role. Both are hollow for a leader that can't commit."""
+    x, y = seat
+    term = server.current_term
+    deep = term_deep(term)
+    is_leader = server.role is Role.LEADER
+    is_hollow = is_leader and lacks_majority(view, server)
+    is_deep = is_leader and not is_hollow
+    tint = LIGHT.term_tint(term) if is_voter else PANEL
+    rim = deep if is_leader else term_line_colour(term)
+    ink = ON_DEEP if is_deep else INK
     shapes = [
-        circle(x, y, 31, fill=PANEL),
-        circle(x, y, 31, fill=term_tint(server.current_term) if is_voter else PANEL, **edge),
-        text(x, y - 1, server.id, size=13, bold=True),
-        text(x, y + 14, f"term {server.current_term}", size=11),
-        note,
+        circle(
+            x,
+            y,
+            DISC_RADIUS,
+            fill=deep if is_deep else tint,
+            stroke=rim,
+            stroke_width=3.5 if is_leader else 1.5,
+        ),
+        text(x, y - 1, server.id, size=13, bold=True, fill=ink),
+        text(x, y + 14, f"term {term}", size=11, fill=ink),
     ]
-    if server.role is not Role.FOLLOWER or seeks_pre_votes(server):
-        initial = "?" if seeks_pre_votes(server) else server.role.value[0].upper()
-        is_hollow = server.role is Role.LEADER and lacks_majority(view, server)
-        ground, ink = (PANEL, INK) if is_hollow else (INK, PANEL)
-        shapes.append(circle(x + 25, y - 27, 10, fill=ground, stroke=INK))
-        shapes.append(text(x + 25, y - 23, initial, bold=True, fill=ink))
+    if server.role in (Role.LEADER, Role.CANDIDATE) or seeks_pre_votes(server):
+        initial = "?" if seeks_pre_votes(server) else "L" if is_leader else "C"
+        ground, edge, letter = (PANEL, deep, INK) if is_hollow else (deep, PANEL, ON_DEEP)
+        shapes.append(circle(x + 25, y - 25, 10, fill=ground, stroke=edge, stroke_width=2))
+        shapes.append(text(x + 25, y - 21, initial, bold=True, fill=letter))
     return "".join(shapes)

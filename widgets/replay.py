@@ -1,5 +1,7 @@
 """The lab on a recording. Actions are possible only in a fork of it."""
 
+from collections.abc import Iterable
+
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.trace.run import Run
@@ -16,16 +18,19 @@ class Replay(Lab):
     Args:
         run: A recording, such as `Recording.load("run.parquet")`, or a cluster, which is replayed
             up to its current time.
+        views: The views to open with: a list of one or more of "ring", "plot", "logs" and "stores".
+            The default is all four. This argument is provisional.
         layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.
 
     Raises:
-        ConfigError: The run is not a cluster or a recording.
+        ConfigError: The run is not a cluster or a recording, or the views are invalid.
     """
 
-    def __init__(self, run: Run, *, layout: LayoutLike = None) -> None:
+    def __init__(self, run: Run, *, views: Iterable[str] | None = None, layout: LayoutLike = None) -> None:
         if not all(hasattr(run, attribute) for attribute in ("trace", "scenario", "now_ms")):
             raise ConfigError(
                 f"{short_repr(run)} can't be replayed; give a recording or a cluster: "
                 'Replay(Recording.load("run.parquet"))'
             )
-        super().__init__(run.recording if isinstance(run, Cluster) else run, layout=layout)
+        recording = run.recording if isinstance(run, Cluster) else run
+        super().__init__(recording, views=views, layout=layout)

@@ -1,25 +1,36 @@
-// The button in the top right corner of each of the lab's four views. It only records the user's
-// choice on the grid element, and layout.css applies it, so the sizes from splitters.js are kept.
+// The button in the top right corner of each of the lab's four views. It chooses its view alone, as
+// the menu Views could, and a second click returns to the earlier choice.
 
+import { VIEWS } from "./arrangement.js";
+import { chooseViews, chosenViews, followGrid } from "./grid.js";
 import { button, icon, ignoreRepeats, keepPlainKeys, setAttributes } from "./nodes.js";
 import { ENLARGE } from "./texts.js";
 
-/** The row and the column of each view in the grid. */
-const CORNERS = { ring: "top left", commit: "top right", log: "bottom left", kv: "bottom right" };
+/** @import { ViewName } from "./arrangement.js" */
 
-/** @param {HTMLElement} root @param {Element} grid @param {keyof typeof CORNERS} name */
-function makeButton(root, grid, name) {
-  const node = button("", { class: "rl-enlarge", "data-do": `enlarge-${name}` });
-  const isEnlarged = () => grid.getAttribute("data-enlarged") === CORNERS[name];
-  const draw = () => {
-    const label = isEnlarged() ? ENLARGE.restore : ENLARGE[name];
-    setAttributes(node, { "aria-label": label, title: label });
-    node.replaceChildren(icon(isEnlarged() ? "restore" : "maximise"));
-  };
-  node.addEventListener("click", () => {
-    setAttributes(grid, { "data-enlarged": isEnlarged() ? null : CORNERS[name] });
-    draw();
-  });
+/** @type {Record<string, ViewName>} The views of the grid, by the names of their modules. */
+const NAMES = { ring: "ring", commit: "plot", log: "logs", kv: "stores" };
+
+/** @param {HTMLElement} grid @param {ViewName} name */
+function toggle(grid, name) {
+  const chosen = chosenViews(grid);
+  if (chosen.length > 1) {
+    setAttributes(grid, { "data-chosen-before": chosen.join(" ") });
+    chooseViews(grid, [name]);
+    return;
+  }
+  const before = VIEWS.filter((view) => grid.matches(`[data-chosen-before~=${view}]`));
+  chooseViews(grid, before.includes(name) ? before : VIEWS);
+}
+
+/**
+ * Adds the button once the view is in a lab's grid. Returns a function that removes it.
+ * @param {HTMLElement} root @param {string} moduleName
+ */
+export function addEnlargeButton(root, moduleName) {
+  const name = NAMES[moduleName];
+  if (!name) return () => {};
+  const node = button("", { class: "rl-enlarge", "data-do": `enlarge-${moduleName}` });
   // The view gets the focus, so that Space still plays after a click.
   node.addEventListener("mousedown", (event) => {
     event.preventDefault();
@@ -27,28 +38,18 @@ function makeButton(root, grid, name) {
   });
   ignoreRepeats(node);
   keepPlainKeys(node);
-  draw();
-  return node;
-}
-
-/**
- * Adds the button once the view is in a lab's grid. Returns a function that removes it.
- * @param {HTMLElement} root @param {string} name
- */
-export function addEnlargeButton(root, name) {
-  /** @type {Element | undefined} */
-  let node;
-  const openObserver = new ResizeObserver(() => {
-    if (!root.offsetParent) return;
-    openObserver.disconnect();
-    const grid = root.closest(".rl-lab-run:not(.rl-lab-compared)")?.parentElement;
-    if (!grid) return;
-    node = makeButton(root, grid, /** @type {keyof typeof CORNERS} */ (name));
-    root.after(node);
+  const stopFollowing = followGrid(root, (grid) => {
+    node.addEventListener("click", () => toggle(grid, name));
+    if (grid.contains(root)) root.after(node);
+    return () => {
+      const isAlone = chosenViews(grid).length === 1;
+      const label = isAlone ? ENLARGE.restore : ENLARGE[name];
+      setAttributes(node, { "aria-label": label, title: label });
+      node.replaceChildren(icon(isAlone ? "restore" : "maximise"));
+    };
   });
-  if (name in CORNERS) openObserver.observe(root);
   return () => {
-    openObserver.disconnect();
-    node?.remove();
+    stopFollowing();
+    node.remove();
   };
 }

@@ -2,20 +2,20 @@
 // user's choice on the grid element, and layout.css applies it. A divider's "share" is the
 // percentage of the grid that lies above it or to its left.
 
-import { html, keepPlainKeys, setAttributes, unitOf } from "./nodes.js";
+import { html, keepPlainKeys, setAttributes } from "./nodes.js";
 import { SPLITTERS } from "./texts.js";
 
 const KEY_STEP_PX = 20;
 
 /**
- * The two axes. `sides` and `arrows` list the top or left one first. A side that is dragged to less
- * than `smallest` × --rl-px is hidden.
+ * The two axes. `side` is the top or left one, whose arrow comes first. Each side keeps at least
+ * `smallest` × --rl-px.
  */
 const AXES = /** @type {const} */ ([
   {
     name: "row",
     orientation: "horizontal",
-    sides: ["top", "bottom"],
+    side: "top",
     arrows: ["ArrowUp", "ArrowDown"],
     coordinate: "y",
     dimension: "height",
@@ -24,7 +24,7 @@ const AXES = /** @type {const} */ ([
   {
     name: "column",
     orientation: "vertical",
-    sides: ["left", "right"],
+    side: "left",
     arrows: ["ArrowLeft", "ArrowRight"],
     coordinate: "x",
     dimension: "width",
@@ -83,10 +83,6 @@ class Splitter {
     return this.grid.getBoundingClientRect()[this.axis.dimension];
   }
 
-  get smallest() {
-    return this.axis.smallest * unitOf(this.grid);
-  }
-
   /** The size of the grid's first row or column, in pixels. */
   get position() {
     const tracks = getComputedStyle(this.grid).getPropertyValue(`grid-template-${this.axis.name}s`);
@@ -96,10 +92,9 @@ class Splitter {
 
   /** @param {KeyboardEvent} event */
   onKey(event) {
-    const { position, length, smallest } = this;
     const [back, forward] = this.axis.arrows;
-    if (event.key === back) this.moveTo(Math.min(position - KEY_STEP_PX, length - smallest));
-    else if (event.key === forward) this.moveTo(Math.max(position + KEY_STEP_PX, smallest));
+    if (event.key === back) this.moveTo(this.position - KEY_STEP_PX);
+    else if (event.key === forward) this.moveTo(this.position + KEY_STEP_PX);
     else if (event.key === "Home") this.setShare(0);
     else if (event.key === "End") this.setShare(100);
     else if (event.key === "Enter") this.setShare(null);
@@ -109,24 +104,15 @@ class Splitter {
 
   /** @param {number} position */
   moveTo(position) {
-    const { length, smallest } = this;
-    if (position < smallest) this.setShare(0);
-    else if (position > length - smallest) this.setShare(100);
-    else this.setShare((100 * position) / length);
+    this.setShare((100 * position) / this.length);
   }
 
   /** @param {number | null} share The percentage for the first side, or null for the default. */
   setShare(share) {
-    const { sides, smallest } = this.axis;
-    const showsBoth = share !== null && share > 0 && share < 100;
-    // The limits keep both sides usable if the pane shrinks later.
+    const { side, smallest } = this.axis;
     const limit = `${smallest} * var(--rl-px)`;
-    const size = showsBoth ? `clamp(${limit}, ${share}%, 100% - ${limit})` : null;
-    this.grid.style.setProperty(`--dragged-${sides[0]}`, size);
-    setAttributes(this.grid, {
-      [`data-hides-${sides[0]}`]: share === 0,
-      [`data-hides-${sides[1]}`]: share === 100,
-    });
+    const size = share === null ? null : `clamp(${limit}, ${share}%, 100% - ${limit})`;
+    this.grid.style.setProperty(`--dragged-${side}`, size);
     if (this.pane) setAttributes(this.pane, { [this.paneAttribute]: share });
     this.announce();
   }
@@ -137,28 +123,10 @@ class Splitter {
   }
 }
 
-/**
- * Adds the splitters to the grid that holds the ring (the view of the servers), once the ring is in
- * the page. Returns a function that removes them.
- * @param {HTMLElement} ring
- */
-export function addSplitters(ring) {
-  /** @type {Splitter[]} */
-  let splitters = [];
-  let frame = 0;
-  const add = () => {
-    const grid = ring.closest(".rl-lab-run:not(.rl-lab-compared)")?.parentElement;
-    if (grid) splitters = AXES.map((axis) => new Splitter(grid, axis));
-  };
-  const openObserver = new ResizeObserver(() => {
-    if (!ring.offsetParent) return;
-    openObserver.disconnect();
-    frame = requestAnimationFrame(add); // Sizes must not change inside a ResizeObserver.
-  });
-  openObserver.observe(ring);
+/** Adds the splitters to the grid. Returns a function that removes them. @param {HTMLElement} grid */
+export function addSplitters(grid) {
+  const splitters = AXES.map((axis) => new Splitter(grid, axis));
   return () => {
-    openObserver.disconnect();
-    cancelAnimationFrame(frame);
     for (const { node } of splitters) node.remove();
   };
 }

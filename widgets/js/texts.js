@@ -6,12 +6,17 @@ export const SPLITTERS = {
   about: "Drag to resize. Double-click to reset.",
 };
 
+export const VIEW_MENU = "Views";
+
+/** The titles of the views' cards. */
+export const VIEW_TITLES = { ring: "Cluster", plot: "Commit index", logs: "Logs", stores: "kvStore" };
+
 export const ENLARGE = {
   ring: "Enlarge the cluster",
-  commit: "Enlarge the commit plot",
-  log: "Enlarge the logs",
-  kv: "Enlarge kvStore",
-  restore: "Show all views again",
+  plot: "Enlarge the commit plot",
+  logs: "Enlarge the logs",
+  stores: "Enlarge kvStore",
+  restore: "Show the other views",
 };
 
 export const LAB = {

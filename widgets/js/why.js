@@ -1,6 +1,7 @@
 // The answer to the user's question "Why?". In a lab it takes the right column, and stays while the
 // user steps or acts. Elsewhere it is a popover beside the element that was asked about.
 
+import { isStacked } from "./grid.js";
 import { button, html, icon, returnFocus, setAttributes } from "./nodes.js";
 import { placeBeside } from "./popover.js";
 
@@ -14,7 +15,7 @@ import { placeBeside } from "./popover.js";
 function gridFor(root) {
   const grid = root.closest(".rl-lab")?.querySelector(".rl-lab-runs");
   if (!grid || root.closest(".rl-lab-compared")) return null;
-  return getComputedStyle(grid).getPropertyValue("--left") ? grid : null;
+  return isStacked(grid) ? null : grid;
 }
 
 /** The answers to one view's questions. */

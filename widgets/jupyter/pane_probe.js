@@ -1,11 +1,12 @@
 // Tells the kernel whether the pane beside the notebook is in this page (dock_output.py).
 
 /**
- * Jupyter Notebook 7 loads the extension sidecar too, but has no dock panel for its panes.
+ * Jupyter Notebook 7 loads the extension sidecar too, but has no dock panel for its panes. In
+ * JupyterLab's simple interface, a pane would cover the notebook.
  * @param {any} manager @param {string} version
  */
 async function supportsPanes(manager, version) {
-  if (!document.getElementById("jp-main-dock-panel")) return false;
+  if (!document.querySelector("#jp-main-dock-panel[data-mode=multiple-document]")) return false;
   return manager
     .loadClass("SidecarModel", "@jupyter-widgets/jupyterlab-sidecar", version)
     .then(Boolean, () => false);

@@ -1,36 +1,40 @@
-// The name below each run's ring while two runs are compared. The left run is the selected one, so
-// commands, the timeline and the events belong to it. Its title also has the switch between logs,
-// stores and the commit plot. If there is room for both, the stores are shown with the logs.
+// The name of each run while two are compared. The left run is the selected one, so commands, the
+// timeline and the events belong to it. Its title also has the switch between the chosen views that
+// take turns below it.
 
-import { button, html, icon, setAttributes, setHidden, unitOf } from "../../js/nodes.js";
+import { switchableViews, VIEWS } from "../../js/arrangement.js";
+import { chosenViews, followGrid, preferView, shownViews } from "../../js/grid.js";
+import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { RUN_TITLE } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-/** The height below the title that logs and stores need together, at the lab's smallest size. */
-const BOTH_PARTS_PX = 335;
+/** Buttons that choose what both runs show below their titles. */
+function makeSwitch() {
+  const buttons = switchableViews(VIEWS).map((name) => {
+    const label = RUN_TITLE.parts[/** @type {keyof typeof RUN_TITLE.parts} */ (name)];
+    return { name, node: button(label, { "data-do": `compare-${name}` }) };
+  });
 
-/** Buttons that choose what both runs show below their rings. @param {HTMLElement} root */
-function makeSwitch(root) {
-  const buttons = Object.entries(RUN_TITLE.parts).map(([part, label]) =>
-    button(label, {
-      value: part,
-      "data-do": `compare-${part}`,
-      "aria-pressed": String(part === "logs"),
-      onclick: () => choose(part),
-    }),
-  );
-
-  /** @param {string} part */
-  function choose(part) {
-    root.closest(".rl-lab-runs")?.setAttribute("data-compare", part);
-    for (const node of buttons)
-      setAttributes(node, { "aria-pressed": String(node.value === part) });
+  /** @param {HTMLElement} grid */
+  function connect(grid) {
+    for (const { name, node } of buttons) node.addEventListener("click", () => preferView(grid, name));
   }
 
-  return { parts: buttons, choose };
+  /** There is nothing to switch while all chosen views are shown. @param {HTMLElement} grid */
+  function show(grid) {
+    const choices = switchableViews(chosenViews(grid));
+    const shown = shownViews(grid);
+    const showsAll = choices.every((name) => shown.includes(name));
+    for (const { name, node } of buttons) {
+      setHidden(node, showsAll || !choices.includes(name));
+      setAttributes(node, { "aria-pressed": String(shown.includes(name)) });
+    }
+  }
+
+  return { parts: buttons.map(({ node }) => node), connect, show };
 }
 
 /**
@@ -64,37 +68,19 @@ function startRunTitle(root, send) {
     },
     icon("close"),
   );
-  const { parts, choose } = makeSwitch(root);
+  const viewSwitch = makeSwitch();
   root.append(name);
   const refreshTabStop = shareTabStop(root, "[data-do]");
-  /** @type {Element | null} */
-  let grid = null;
-  let frame = 0;
-  const resizeObserver = new ResizeObserver(() => {
-    // A change of the layout must wait until all observers have run.
-    cancelAnimationFrame(frame);
-    frame = requestAnimationFrame(fitParts);
-    showName();
-  });
+  const resizeObserver = new ResizeObserver(showName);
   resizeObserver.observe(root);
-
-  /** Shows both logs and stores if they fit. The selected run's title decides for both runs. */
-  function fitParts() {
-    if (!root.contains(parts[0])) return;
-    if (!grid) {
-      grid = root.closest(".rl-lab-runs");
-      for (const node of [grid, grid?.querySelector(".rl-lab-ring")])
-        if (node) resizeObserver.observe(node);
-    }
-    if (!grid) return;
-    const { bottom, width } = root.getBoundingClientRect();
-    const room = grid.getBoundingClientRect().bottom - bottom;
-    const fitsBoth = width > 0 && room >= BOTH_PARTS_PX * unitOf(root);
-    setAttributes(grid, { "data-fits-both": fitsBoth });
-    if (fitsBoth && grid.getAttribute("data-compare") === "stores") choose("logs");
-    refreshTabStop();
-    showName();
-  }
+  const stopFollowing = followGrid(root, (grid) => {
+    viewSwitch.connect(grid);
+    return () => {
+      viewSwitch.show(grid);
+      refreshTabStop();
+      showName();
+    };
+  });
 
   /** Shows the longest of the names that fits. */
   function showName() {
@@ -109,7 +95,7 @@ function startRunTitle(root, send) {
     run = state.run;
     setHidden(root, !state.is_comparing);
     if (!state.is_comparing) return;
-    const buttons = state.selected ? parts : [select, closeButton];
+    const buttons = state.selected ? viewSwitch.parts : [select, closeButton];
     if (!root.contains(buttons[0])) name.after(...buttons);
     refreshTabStop();
     names = titles(state);
@@ -117,7 +103,12 @@ function startRunTitle(root, send) {
     showName();
   }
 
-  return { update, stop: () => resizeObserver.disconnect() };
+  function stop() {
+    resizeObserver.disconnect();
+    stopFollowing();
+  }
+
+  return { update, stop };
 }
 
 export default defineView("run-title", startRunTitle);

@@ -15,6 +15,7 @@ from browser.notebook_page import (
     RUN_ALL,
     SHARED,
     open_notebook,
+    put,
     run_all,
     run_cell,
     write_notebook,
@@ -25,11 +26,33 @@ from widgets.jupyter.dock_output import REPLACED_TEXT
 SIDECAR = "@jupyter-widgets/jupyterlab-sidecar"
 AS_SAVED = f"() => {NOTEBOOK}.content.model.toString()"
 INSERT_CELLS = f"(cells) => void {NOTEBOOK}.content.model.sharedModel.insertCells(0, cells)"
+TOGGLE_SIMPLE_INTERFACE = "void jupyterapp.commands.execute('application:toggle-mode')"
 DOCKED = (
     "from raftcore import Cluster\nfrom widgets import Lab\n"
     "cluster = Cluster(size=5, seed=7)\n"
     "lab = Lab(cluster).dock()"
 )
+
+
+def test_in_the_simple_interface_the_lab_is_below_its_cell(notebook: Page):
+    notebook.evaluate(TOGGLE_SIMPLE_INTERFACE)
+    try:
+        put(notebook, DOCKED + "\nlab.pause()")
+        notebook.locator(".jp-Notebook .rl-ring").wait_for(timeout=LIMIT_MS)
+        expect(notebook.locator(".rl-lab")).to_have_count(1)
+    finally:
+        notebook.evaluate(TOGGLE_SIMPLE_INTERFACE)
+
+
+def test_docking_folds_the_sidebar_only_if_room_is_short(notebook: Page):
+    sidebar = notebook.locator("#jp-left-stack")
+    for width, stays_open in ((1920, True), (1366, False)):
+        notebook.set_viewport_size({"width": width, "height": 657})
+        notebook.evaluate("jupyterapp.shell.expandLeft()")
+        opened(notebook, DOCKED)
+        expect(sidebar).to_be_visible(visible=stays_open)
+        notebook.locator(f"{TAB} .lm-TabBar-tabCloseIcon").click()
+        assert printed(notebook, "lab.playing") == "False"
 
 
 def test_a_docked_lab_is_seen_beside_the_cells_that_act_on_it(notebook: Page):

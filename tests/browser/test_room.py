@@ -116,10 +116,10 @@ def test_the_lines_of_the_grid_can_be_moved(notebook: Page):
     put(notebook, LAB.format(size=3))
     expect(notebook.locator(".rl-lab [data-log]")).to_have_count(3, timeout=LIMIT_MS)
     wait_until(notebook, lambda: ring.bounding_box()["height"] < 140)  # The pane keeps the share.
-    button(notebook, "enlarge-log").click()
+    notebook.locator("[data-do=enlarge-log]").click()
     expect_at_least(notebook, 10, COMMANDS)
     button(notebook, "more-controls").press("1")  # The hidden ring must not fail on its keys.
-    button(notebook, "enlarge-log").click()
+    notebook.locator("[data-do=enlarge-log]").click()
 
     vertical.press("End")
     button(notebook, "more-controls").click()

@@ -99,7 +99,7 @@ def test_a_lab_without_the_ring_plays_and_its_menu_works_by_keyboard(notebook: P
     start_ms = clock_ms(notebook)
     button(notebook, "play").click()
     wait_until(notebook, lambda: clock_ms(notebook) > start_ms + 20)
-    button(notebook, "play").click()
+    button(notebook, "pause").click()
 
     button(notebook, "views").press("Enter")
     expect(lab.get_by_role("checkbox", name="Cluster")).to_be_focused()

@@ -9,7 +9,12 @@ export const SPLITTERS = {
 export const VIEW_MENU = "Views";
 
 /** The titles of the views' cards. */
-export const VIEW_TITLES = { ring: "Cluster", plot: "Commit index", logs: "Logs", stores: "kvStore" };
+export const VIEW_TITLES = {
+  ring: "Cluster",
+  plot: "Commit index",
+  logs: "Logs",
+  stores: "kvStore",
+};
 
 export const ENLARGE = {
   ring: "Enlarge the cluster",

@@ -63,7 +63,10 @@ test("asking for a chosen view shows it, unless a wide panel leaves each run onl
   for (const situation of situations) {
     if (situation.isComparing && situation.panel === "bottom") continue;
     for (const name of situation.chosen)
-      assert.ok(shown({ ...situation, preferred: [name] }).includes(name), JSON.stringify(situation));
+      assert.ok(
+        shown({ ...situation, preferred: [name] }).includes(name),
+        JSON.stringify(situation),
+      );
   }
 });
 

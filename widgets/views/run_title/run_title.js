@@ -20,7 +20,8 @@ function makeSwitch() {
 
   /** @param {HTMLElement} grid */
   function connect(grid) {
-    for (const { name, node } of buttons) node.addEventListener("click", () => preferView(grid, name));
+    for (const { name, node } of buttons)
+      node.addEventListener("click", () => preferView(grid, name));
   }
 
   /** There is nothing to switch while all chosen views are shown. @param {HTMLElement} grid */

@@ -48,7 +48,9 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     button(lab, "play").click()
     expect(status).to_contain_text("Solved. S4 leads term 1, and", timeout=LIMIT_MS)
     expect(panel).to_contain_text("10 of 10 points")
-    expect(panel.locator(".rl-lesson")).to_be_visible()
+    expect(panel.locator(".rl-task")).to_be_hidden()  # it would cover the second leader
+    panel.get_by_role("button", name="Lesson").click()
+    expect(panel.locator(".rl-task-lesson")).to_be_visible()
     expect(panel.get_by_role("listitem")).to_have_count(0)
 
 

@@ -83,6 +83,7 @@ class LabState(Struct, frozen=True, kw_only=True):
         shown_ms: The moment shown. A compared run that has not got that far shows its end.
         first_difference: Where the selected and the compared run first differ.
         why: The user's open question, with its answer.
+        settings: How the runs shown differ from the paper's Raft, in words, or "".
     """
 
     playing: bool = False
@@ -105,6 +106,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     shown_ms: float = 0.0
     first_difference: Difference | None = None
     why: AnsweredQuestion | None = None
+    settings: str = ""
 
     def lagging_end_ms(self, run: int) -> int | None:
         """The rounded time at which this run ends, if that is before the moment shown.

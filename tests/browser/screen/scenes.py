@@ -50,7 +50,6 @@ class Stage:
             self._is_reusable = True
         for branch in reversed(self._player.playhead.branches[1:]):
             handle_command(self._player, {"type": "DeleteRun", "run": branch.number})
-        self._player.confirmation = ""  # The deletions are not part of the next scene.
 
     def show_cluster(self, build: Callable[[], Cluster]) -> None:
         self._reset()

@@ -2,6 +2,7 @@
 // a time axis, and each fork branches off its parent's row. Clicking a name shows that run.
 
 import {
+  arrow,
   button,
   clockText,
   html,
@@ -33,6 +34,8 @@ class ForkTree {
       onclick: goThere,
     });
     this.opener = button("", { class: "rl-row-button", "data-do": "runs", title: FORKS.about });
+    this.count = html("span");
+    this.opener.append(this.count, arrow());
     this.menu = makePopover(this.opener, this.text, this.rows);
     root.append(this.goThereButton, this.opener, this.menu);
     this.refreshTabStop = shareTabStop(this.rows, "[data-run], [data-do]");
@@ -42,7 +45,7 @@ class ForkTree {
   update(state) {
     if (state.branches.length === 0 && this.menu.matches(":popover-open")) this.menu.hidePopover();
     setHidden(this.root, state.branches.length === 0);
-    setAttributes(this.opener, { text: `${state.branches.length} runs ▾` });
+    setAttributes(this.count, { text: `${state.branches.length} runs` });
     reconcile(
       this.rows,
       state.branches,

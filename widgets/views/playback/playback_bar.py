@@ -209,6 +209,7 @@ class PlaybackBar(View, PlayerTraits):
             "is_always_busy": bool(frame.view.workload and frame.view.workload.always_busy),
             "nemesis_every_ms": frame.view.nemesis.every_ms if frame.view.nemesis else 0,
             "seed": "" if frame.seed is None else str(frame.seed),
+            "settings": frame.lab.settings,
             "recipe": next(
                 (branch.recipe for branch in frame.lab.branches if branch.number == frame.run), ""
             ),

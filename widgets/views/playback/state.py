@@ -31,6 +31,7 @@ class PlaybackState(TypedDict):
         has_programs: Whether the workload consists of client programs, which have no rate.
         is_always_busy: Whether the workload's clients are always busy, and so have no rate.
         seed: The run's seed in decimal digits, or "" if it is not shown.
+        settings: How the runs shown differ from the paper's Raft, in words, or "".
         recipe: The name of the recipe that the run began with, or "".
         undo_text: What Undo would take back, or "".
     """
@@ -48,6 +49,7 @@ class PlaybackState(TypedDict):
     is_always_busy: bool
     nemesis_every_ms: float
     seed: str
+    settings: str
     recipe: str
     undo_text: str
     clipboard: ClipboardState

@@ -15,6 +15,7 @@ export const PLAYBACK = {
   realTime: "Live servers run in real time. Go to an earlier moment to choose a speed",
   speedTitle: "How much simulated time passes in one second",
   undo: (/** @type {string} */ action) => `Take back: ${action} (z)`,
+  settings: (/** @type {string} */ settings) => `Unlike the paper's Raft: ${settings}`,
   nothingToUndo: "There is nothing to take back",
   fork: "Start a second run from this moment; this one does not change",
   load: "Clients write and read by themselves: commands per simulated second",

@@ -41,3 +41,16 @@ def test_an_action_from_a_cell_is_announced_only_while_the_past_is_shown(act, fa
         act(cluster)
         Player.of(cluster).flush()
         assert line.state["confirmation"] == Mentions(f"1,000 … {facts}")
+
+
+def test_a_confirmation_goes_when_another_run_is_shown() -> None:
+    cluster = Cluster(size=3)
+    with Lab(cluster, playing=False) as lab:
+        line = StatusLine(cluster)
+        cluster.crash("S2")
+        lab.undo()
+        lab._player.flush()
+        assert line.state["confirmation"].startswith("Taken back: crash S2")
+        lab.show(Cluster(size=5), 0, playing=False)
+        lab._player.flush()
+        assert line.state["confirmation"] == ""

@@ -1,0 +1,81 @@
+"""Toasts and the client's answer leave in sight what the user has to read or click."""
+
+import random
+import re
+import string
+
+from playwright.sync_api import Locator, Page, expect
+
+from browser.lab_page import LIMIT_MS, button, open_tab, opened, submit
+
+IMPORTS = "from raftcore import Cluster\nfrom widgets import Lab\n"
+
+
+def docked(notebook: Page, cell: str) -> Page:
+    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
+    return opened(notebook, IMPORTS + cell)
+
+
+def are_apart(first: Locator, second: Locator) -> bool:
+    one, other = first.bounding_box(), second.bounding_box()
+    assert one
+    assert other
+    return any(
+        one[start] + one[size] <= other[start] or other[start] + other[size] <= one[start]
+        for start, size in (("x", "width"), ("y", "height"))
+    )
+
+
+def test_a_long_violation_leaves_the_logs_and_the_stores_in_sight(notebook: Page):
+    lab = docked(
+        notebook,
+        "import time\n"
+        "def stamp(store, key: str): store[key] = time.perf_counter()\n"
+        "cluster = Cluster(size=3, seed=1, commands=[stamp])\n"
+        "cluster.submit('STAMP login')\ncluster.run_for(1_000)\nLab(cluster).dock()",
+    )
+    expect(lab.locator(".rl-notice-text")).to_be_visible(timeout=LIMIT_MS)
+    for view in (".rl-lab-logs", ".rl-lab-stores"):
+        assert are_apart(lab.locator(".rl-notice"), lab.locator(view))
+
+
+def test_the_note_after_undo_leaves_the_open_list_in_sight(notebook: Page):
+    lab = docked(
+        notebook,
+        "cluster = Cluster()\nLab(cluster, playing=False).dock()\ncluster.crash('S1')",
+    )
+    open_tab(lab, "Messages")
+    button(lab, "undo").click()
+    note = lab.locator(".rl-note")
+    expect(note).to_contain_text("Taken back", timeout=LIMIT_MS)
+    assert are_apart(note, lab.locator(".rl-panel:visible"))
+
+
+def test_a_long_error_can_be_closed(notebook: Page):
+    lab = docked(
+        notebook,
+        "lab = Lab(Cluster(), playing=False).dock()\n"
+        "lab._player.notice = 'a long error ' * 300\nlab._player.flush()",
+    )
+    expect(lab.locator(".rl-notice")).to_be_in_viewport(ratio=0.99, timeout=LIMIT_MS)
+    assert are_apart(lab.locator(".rl-notice"), lab.locator(".rl-lab-actions"))
+    button(lab, "dismiss").click()
+    expect(lab.locator(".rl-notice")).to_be_hidden(timeout=LIMIT_MS)
+
+
+def test_an_answer_is_whole_beside_the_tabs(notebook: Page):
+    lab = docked(
+        notebook,
+        "cluster = Cluster()\ncluster.run_until_elected()\ncluster.isolate(cluster.leader)\n"
+        "cluster.run_for(1_000)\nlab = Lab(cluster, playing=False).dock()\nlab.speed = 1",
+    )
+    answer = lab.locator(".rl-requests > div")
+    expect(answer).to_contain_text("Submit a command: SET", timeout=LIMIT_MS)
+    button(lab, "play").click()
+    rng = random.Random(1)
+    for length in (1, 10, 20, 30):
+        value = "".join(rng.choices(string.ascii_lowercase, k=length))
+        submit(lab, "city", value)
+        expect(answer).to_contain_text(re.compile(f"{value} → ok.*took"), timeout=LIMIT_MS)
+        assert answer.evaluate("(text) => text.scrollHeight < 1.2 * text.clientHeight")
+        assert are_apart(answer, lab.locator(".rl-tabs"))

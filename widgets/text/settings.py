@@ -1,0 +1,67 @@
+"""The settings in which a run differs from the paper's Raft, in a few words each."""
+
+from collections.abc import Sequence
+from functools import lru_cache
+
+from msgspec.structs import asdict
+
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.config import FIGURE_2, SIMULATED_ONLY, Config
+from raftcore.vocabulary.facts import Facts
+from widgets.text.format import span
+
+PAPER_CONFIGS = (FIGURE_2, Config())
+"""The paper has Raft without and with snapshots (§7) and sessions (§8)."""
+
+SPELLINGS = {"pre_vote": "pre-vote", "check_quorum": "check-quorum", "no_op": "no-op"}
+UNITS = {"ms": " ms", "mbps": " Mbit/s"}
+
+
+def settings_text(views: Sequence[ClusterView]) -> str:
+    """The unusual settings of one run, or of the left and the right one; "" if there are none."""
+    runs = [_unusual_settings(view.config, view.known) for view in views]
+    if len(runs) == 1:
+        return ", ".join(runs[0])
+    left, right = runs
+    groups = {
+        "left": [text for text in left if text not in right],
+        "right": [text for text in right if text not in left],
+        "both": [text for text in left if text in right],
+    }
+    return "; ".join(f"{side}: {', '.join(texts)}" for side, texts in groups.items() if texts)
+
+
+@lru_cache(maxsize=8)
+def _unusual_settings(config: Config, known: Facts) -> tuple[str, ...]:
+    """The switches come first, since they change the algorithm."""
+    settings = {
+        name: value
+        for name, value in asdict(config).items()
+        if all(value != getattr(paper, name) for paper in PAPER_CONFIGS)
+        and _has_effect(name, known)
+    }
+    names = sorted(settings, key=lambda name: not isinstance(settings[name], bool))
+    return tuple(_setting_text(name, settings[name]) for name in names)
+
+
+def _has_effect(name: str, known: Facts) -> bool:
+    """Another Raft may ignore its settings, but the lab runs its network and its disks."""
+    return known is Facts.ALL or (name in SIMULATED_ONLY and name != "overload_protection")
+
+
+def _setting_text(name: str, value: object) -> str:
+    stem, _, suffix = name.rpartition("_")
+    unit = UNITS.get(suffix, "")
+    label = SPELLINGS.get(name) or (stem if unit else name).replace("_", " ")
+    match value:
+        case bool():
+            return label if value else f"{label} off"
+        case ReadMode():
+            return f"{value} {label}"
+        case int() | float():
+            return f"{label} {value:,.15g}{unit}"
+        case (float(shortest), *_, float(longest)) if unit:
+            return f"{label} {span((shortest, longest))}"
+        case _:  # a table, which is too long to show
+            return label

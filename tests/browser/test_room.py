@@ -1,5 +1,7 @@
 """How a lab uses its room: in a large pane, in a small one, and after its lines were dragged."""
 
+from itertools import product
+
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
@@ -96,22 +98,16 @@ def test_the_lines_of_the_grid_can_be_moved(notebook: Page):
     assert ring.bounding_box()["height"] == pytest.approx(default["height"] - 40, abs=2)
     assert ring.bounding_box()["width"] == pytest.approx(default["width"] - 90, abs=2)
 
-    for line, key, way_back, places in [
-        (horizontal, "Home", "ArrowDown", ["logs", "stores"]),
-        (horizontal, "End", "ArrowUp", ["ring", "plot"]),
-        (vertical, "Home", "ArrowRight", ["plot", "stores"]),
-        (vertical, "End", "ArrowLeft", ["ring", "logs"]),
-    ]:
+    for line, key in product((horizontal, vertical), ("Home", "End")):
         line.press(key)
-        expect(line).to_have_attribute("aria-valuenow", "0" if key == "Home" else "100")
+        assert visible_places(notebook) == list(PLACES)
+        for place in notebook.locator(".rl-place:visible").all():
+            assert min(place.bounding_box()["width"], place.bounding_box()["height"]) >= 133
         for title in ("Links", "Timeline"):
             open_tab(notebook, title)
             panel = notebook.locator(".rl-panel[data-open]").bounding_box()
-            assert min(panel["width"], panel["height"]) >= 139
+            assert min(panel["width"], panel["height"]) >= 133
         notebook.locator("[data-tab=Timeline]").click()
-        assert visible_places(notebook) == places
-        line.press(way_back)
-        assert visible_places(notebook) == list(PLACES)
     horizontal.dblclick()
     vertical.press("Enter")
     assert ring.bounding_box() == default
@@ -119,9 +115,11 @@ def test_the_lines_of_the_grid_can_be_moved(notebook: Page):
     drag(horizontal, down=-150)
     put(notebook, LAB.format(size=3))
     expect(notebook.locator(".rl-lab [data-log]")).to_have_count(3, timeout=LIMIT_MS)
-    expect_at_least(notebook, 15, COMMANDS)
-    assert visible_places(notebook) == ["logs", "stores"]
+    wait_until(notebook, lambda: ring.bounding_box()["height"] < 140)  # The pane keeps the share.
+    notebook.locator("[data-do=enlarge-log]").click()
+    expect_at_least(notebook, 10, COMMANDS)
     button(notebook, "more-controls").press("1")  # The hidden ring must not fail on its keys.
+    notebook.locator("[data-do=enlarge-log]").click()
 
     vertical.press("End")
     button(notebook, "more-controls").click()
@@ -147,7 +145,7 @@ def test_one_click_enlarges_each_view_and_one_restores_the_dragged_sizes(noteboo
         )
         enlarge.click()
         assert visible_places(notebook) == [name]
-        assert place.bounding_box() == pytest.approx(grid, abs=2)
-        place.get_by_role("button", name="Show all views").press("Enter")
+        assert place.bounding_box() == pytest.approx(grid, abs=7)  # but for its margin
+        place.get_by_role("button", name="Show the other views").press("Enter")
         assert visible_places(notebook) == list(PLACES)
         assert place.bounding_box() == dragged

@@ -110,3 +110,22 @@ def test_no_menu_of_a_server_covers_the_logs_or_a_server(notebook: Page):
         assert menu["y"] + menu["height"] <= logs["y"], name
         assert lab.locator(".rl-ring .server .disc").evaluate_all(ARE_UNCOVERED), name
         lab.keyboard.press("Escape")
+
+
+def test_no_menu_of_a_link_covers_the_scrubber(notebook: Page):
+    notebook.set_viewport_size({"width": LAPTOP.width, "height": LAPTOP.height})
+    lab = opened(
+        notebook,
+        "from raftcore import Cluster\nfrom widgets import Lab\n"
+        "lab = Lab(Cluster(size=5, seed=2), playing=False).dock()",
+    )
+    playback = lab.locator(".rl-playback").bounding_box()
+    assert playback
+    links = lab.locator(".rl-ring [data-link]")
+    expect(links).to_have_count(10, timeout=LIMIT_MS)
+    for link in links.all():
+        link.press("Enter")
+        menu = lab.locator(".rl-menu").bounding_box()
+        assert menu
+        assert menu["y"] >= playback["y"] + playback["height"]
+        lab.keyboard.press("Escape")

@@ -261,7 +261,7 @@ def test_the_ring_has_a_hollow_l_for_the_same_leaders_as_the_logs():
             for disc in LogPictureLayout(view, Space(560, 11, 8)).picture.discs
             if not disc.is_filled
         ]
-        texts = ET.fromstring(ring_svg(view)).findall(f"{{*}}text[@fill='{INK}']")
+        texts = ET.fromstring(ring_svg(view)).findall(f".//{{*}}text[@fill='{INK}']")
         assert [text.text for text in texts].count("L") == len(hollow)
         counts.add(len(hollow))
     assert counts >= {0, 1}

@@ -29,7 +29,7 @@ from widgets.views.commit_plot.commit_svg import commit_svg
 from widgets.views.log.log_svg import log_svg
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.stores.stores_svg import stores_svg
-from widgets.views.svg import column, side_by_side, text_svg
+from widgets.views.svg import column, desk, text_svg
 
 
 @public_class
@@ -203,19 +203,18 @@ def _steps_svg(run: Run, story: StoryProgress) -> str:
 
     Tasks are left out, since whoever sees this picture has no kernel to do them with.
     """
-    parts = [text_svg([story.title])]
+    rows = [[text_svg([story.title])]]
     for number, step in enumerate(story.steps, start=1):
         heading = f"Step {number} of {len(story.steps)}, at {step.at_ms:,.0f} ms"
-        parts.append(text_svg([heading, step.caption]))
         view = run.trace.view_at(step.at_ms)
-        side_pictures = []
+        cards = []
+        if "ring" in step.show:
+            cards.append(ring_svg(view))
         if "logs" in step.show or "match_index" in step.show:
-            side_pictures.append(log_svg(view))
+            cards.append(log_svg(view))
         if "stores" in step.show:
-            side_pictures.append(stores_svg(view))
+            cards.append(stores_svg(view))
         if "plot" in step.show:
-            lines = RecentLines(run.trace, step.at_ms).lines
-            side_pictures.append(commit_svg(lines, view))
-        ring = ring_svg(view) if "ring" in step.show else ""
-        parts.append(side_by_side(ring, column(*side_pictures)))
-    return column(*parts)
+            cards.append(commit_svg(RecentLines(run.trace, step.at_ms).lines, view))
+        rows += [[text_svg([heading, step.caption])], cards[:2], cards[2:]]
+    return desk(*rows)

@@ -332,12 +332,12 @@ def test_printed_lines_are_in_the_event_list_and_in_a_table(tmp_path):
 def test_the_lab_shows_which_raft_each_server_runs():
     cluster = eventful(Silent, mixed=True)
     assert [it["node"] for it in ring_state(cluster.view)["servers"]] == ["Silent", "Silent", ""]
-    assert lab_svg(cluster.view, "").count(">Silent<") == 2
+    assert lab_svg(cluster.view).count(">Silent<") == 2
     assert re.search("S2 runs .*Silent", " ".join(run_facts(cluster)))
 
 
 def test_servers_that_all_run_the_same_raft_are_not_labelled_with_it():
-    assert "Silent" not in lab_svg(eventful(Silent).view, "")
+    assert "Silent" not in lab_svg(eventful(Silent).view)
 
 
 # ---- the lab

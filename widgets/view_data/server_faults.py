@@ -45,18 +45,16 @@ def server_faults(tracker: FaultTracker, groups: list[list[ServerId]]) -> Iterat
 
 
 def _partition_faults(groups: list[list[ServerId]]) -> Iterator[ServerFault]:
-    """The smaller sides have the fault. An even split singles out no side, so each is named."""
+    """The smaller sides are cut off. If several sides are the largest, each is named."""
     if len(groups) == 1:
         return
     sizes = [len(group) for group in groups]
     for group in groups:
         for server in group:
-            if len(group) == 1:
+            if len(group) == 1 or len(group) < max(sizes):
                 yield ServerFault(server, "cut", ("cut off",))
-            elif len(group) < max(sizes):
-                yield ServerFault(server, "cut", ("split",))
             elif sizes.count(len(group)) > 1:
-                yield ServerFault(server, "cut", (f"split ({' '.join(group)})", "split"))
+                yield ServerFault(server, "cut", (f"cut off ({' '.join(group)})", "cut off"))
 
 
 def _faulty_directions(

@@ -1,36 +1,38 @@
 """The static pictures of a whole lab, and of a cluster at one moment."""
 
 from raftcore.trace.view import ClusterView
+from widgets.views.commit_plot.commit_svg import commit_svg
+from widgets.views.commit_plot.state import CommitLinesState
 from widgets.views.log.log_svg import log_svg
-from widgets.views.ring.ring_svg import RING_HEIGHT, ring_svg
+from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.stores.stores_svg import stores_svg
-from widgets.views.svg import column, picture, side_by_side, size_of
+from widgets.views.svg import column, desk, picture, size_of
 
-LEFT_PX = 560
+LOG_PX = 560
 SMALL_RING = 0.75
 SMALL_LOG_PX = 390
 
 
-def lab_svg(view: ClusterView, plot: str = "") -> str:
-    """The ring and `plot`, the commit plot's SVG if any, above the logs and the stores."""
+def lab_svg(view: ClusterView, lines: CommitLinesState | None = None) -> str:
+    """The ring and the plot of these lines, above the logs and the stores.
+
+    Without lines, the logs and the stores are beside the ring.
+    """
     ring = ring_svg(view)
-    logs = log_svg(view, LEFT_PX)
+    logs = log_svg(view, LOG_PX)
+    stores = stores_svg(view)
+    if lines is None:
+        return desk([ring, column(logs, stores)])
     ring_width, ring_height = size_of(ring)
-    centred_ring = f'<g transform="translate({(LEFT_PX - ring_width) / 2:g},0)">{ring}</g>'
-    return column(
-        side_by_side(picture(LEFT_PX, ring_height, centred_ring), plot),
-        side_by_side(picture(LEFT_PX, size_of(logs)[1], logs), stores_svg(view)),
-    )
+    stores_width, _ = size_of(stores)
+    plot = commit_svg(lines, view, LOG_PX + stores_width - ring_width, ring_height)
+    return desk([ring, plot], [logs, stores])
 
 
 def moment_svg(view: ClusterView) -> str:
     """A small picture: the ring, and beside it the ends of the logs."""
-    ring = f'<g transform="scale({SMALL_RING:g})">{ring_svg(view)}</g>'
-    logs = log_svg(view, SMALL_LOG_PX)
-    _, logs_height = size_of(logs)
-    return picture(
-        400 * SMALL_RING + SMALL_LOG_PX,
-        max(RING_HEIGHT * SMALL_RING, 16 + logs_height),
-        ring,
-        f'<g transform="translate({400 * SMALL_RING:g},10)">{logs}</g>',
-    )
+    ring = ring_svg(view)
+    width, height = size_of(ring)
+    scaled_ring = f'<g transform="scale({SMALL_RING:g})">{ring}</g>'
+    small_ring = picture(width * SMALL_RING, height * SMALL_RING, scaled_ring)
+    return desk([small_ring, log_svg(view, SMALL_LOG_PX)])

@@ -124,22 +124,10 @@ def column(*pictures: str) -> str:
     width = height = 0.0
     groups = []
     for svg in filter(None, pictures):
-        groups.append(f'<g transform="translate(0,{height:g})">{svg}</g>')
+        groups.append(moved(0, height, svg))
         svg_width, svg_height = size_of(svg)
         width = max(width, svg_width)
         height += svg_height
-    return picture(width, height, *groups)
-
-
-def side_by_side(*pictures: str) -> str:
-    """These pictures from left to right. Empty strings are left out."""
-    width = height = 0.0
-    groups = []
-    for svg in filter(None, pictures):
-        groups.append(f'<g transform="translate({width:g},0)">{svg}</g>')
-        svg_width, svg_height = size_of(svg)
-        width += svg_width
-        height = max(height, svg_height)
     return picture(width, height, *groups)
 
 
@@ -230,7 +218,7 @@ def text_svg(lines: Iterable[str]) -> str:
         parts = wrap(line, LINE_LENGTH) or [""]  # An empty line still takes a row.
         rows += [(is_bold, part) for part in parts]
     texts = [
-        text(8, 18 + 18 * row, part, size=13, bold=bold, anchor="start")
+        text(PADDING_PX, 18 + 18 * row, part, size=13, bold=bold, anchor="start")
         for row, (bold, part) in enumerate(rows)
     ]
     return picture(820, 10 + 18 * len(rows), *texts)

@@ -71,6 +71,7 @@ class Choices {
       () => html("li"),
       (node, { text }) => setAttributes(node, { text }),
     );
+    this.history.scrollTop = this.history.scrollHeight;
   }
 }
 

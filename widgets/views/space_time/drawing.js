@@ -6,7 +6,7 @@
 // first effect in each lane. A message's `way` is the share of the distance that it covers, which
 // is less than 1 if it is lost or held.
 
-import { clockText, reconcile, setAttributes, svg } from "../../js/nodes.js";
+import { clockText, reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
 import { roundNumbers } from "../timeline/time_window.js";
 import { SPACE_TIME } from "./texts.js";
 
@@ -102,12 +102,14 @@ export class Drawing {
    */
   mark(cone, chosenId) {
     this.root.classList.toggle("marked", cone !== null);
-    this.state.messages.forEach(({ id }, number) => {
+    this.state.messages.forEach(({ id, term }, number) => {
       let role = "";
       if (id === chosenId) role = "chosen";
       else if (cone?.causes.messages.has(id)) role = "cause";
       else if (cone?.effects.messages.has(id)) role = "effect";
-      setAttributes(this.messages.children[number], { class: `message ${role}` });
+      setAttributes(this.messages.children[number], {
+        class: `message ${term ? termClass(term) : ""} ${role}`,
+      });
     });
     this.state.points.forEach(({ place, position }, number) => {
       // In a lane that the cone does not reach, -1 and Infinity make these comparisons false.

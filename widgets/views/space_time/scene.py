@@ -11,7 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.basic_types import Address
+from raftcore.vocabulary.basic_types import Address, Term
 from raftcore.vocabulary.events import (
     AnyEvent,
     MessageDelivered,
@@ -22,6 +22,7 @@ from raftcore.vocabulary.events import (
 from widgets.text.events import event_participants, event_text
 from widgets.text.messages import message_text
 from widgets.views.event_feed.event_feed import hidden_events
+from widgets.views.ring.ring import term_of
 
 BEFORE = -1
 """The position of messages that were sent before the window."""
@@ -49,6 +50,7 @@ class MessageFlight(Struct, frozen=True):
     ended_at: int | None
     why_lost: str
     way: float
+    term: Term
     text: str
 
 
@@ -144,5 +146,6 @@ def flight_of(sent_at: int, event: MessageSent, end: MessageEnd | None) -> Messa
         ended_at=end.position,
         why_lost=end.why_lost,
         way=way,
+        term=term_of(event.message),
         text=f"{event.source} → {event.target}: {message_text(event.message)}",
     )

@@ -84,6 +84,7 @@ def message_state(flight: MessageFlight, view: ClusterView) -> SentMessageState:
         "ended_at": flight.ended_at,
         "way": way,
         "lost": flight.why_lost,
+        "term": flight.term,
         "text": flight.text,
     }
 

@@ -2,7 +2,7 @@
 
 from typing import TypedDict
 
-from raftcore.vocabulary.basic_types import Address
+from raftcore.vocabulary.basic_types import Address, Term
 
 
 class SentMessageState(TypedDict):
@@ -13,6 +13,7 @@ class SentMessageState(TypedDict):
             Each is None if that event is outside the window.
         way: The share of the distance that it covers until end_ms.
         lost: Why it never arrives, or "".
+        term: 0 for the message of a client, or to one.
     """
 
     id: int
@@ -24,6 +25,7 @@ class SentMessageState(TypedDict):
     ended_at: int | None
     way: float
     lost: str
+    term: Term
     text: str
 
 

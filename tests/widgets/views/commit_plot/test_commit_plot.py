@@ -185,7 +185,7 @@ def test_in_the_static_picture_close_faults_name_their_servers():
     cluster.isolate("S4")
     cluster.run_for(300)
     assert re.search(
-        r"S1\|split.*S2\|leads.*down.*S3\|paused.*S4\|split.*cut off", picture_text(cluster)
+        r"S1\|cut off.*S2\|leads.*down.*S3\|paused.*S4\|cut off.*cut off", picture_text(cluster)
     )
 
 
@@ -281,7 +281,7 @@ def test_an_even_split_names_its_sides_and_cuts_nobody_off():
     cluster = Cluster(size=4, seed=1)
     cluster.partition({"S1", "S2"})
     cluster.run_for(10)
-    assert list(lanes_of(cluster).values()) == 2 * [["split (S1 S2)"]] + 2 * [["split (S3 S4)"]]
+    assert list(lanes_of(cluster).values()) == 2 * [["cut off (S1 S2)"]] + 2 * [["cut off (S3 S4)"]]
 
 
 @pytest.mark.parametrize("action, label", [("isolate", "cut off"), ("pause", "paused")])

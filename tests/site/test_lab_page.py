@@ -82,9 +82,9 @@ def test_the_run_is_in_sight_in_each_size_and_a_failed_download_gets_a_sentence(
         assert page.evaluate("document.documentElement.scrollWidth") == width
 
     page.emulate_media(color_scheme="dark")
-    expect(page.locator(".rl-lab")).to_have_css("background-color", "rgb(20, 24, 28)")
+    expect(page.locator(".rl-lab")).to_have_css("background-color", "rgb(17, 19, 22)")
     page.get_by_role("button", name="Light or dark").click()
-    expect(page.locator(".rl-lab")).to_have_css("background-color", "rgb(255, 255, 255)")
+    expect(page.locator(".rl-lab")).to_have_css("background-color", "rgb(239, 242, 247)")
 
     python.fulfill(status=404)
     shows(page, "#problem", "status 404")

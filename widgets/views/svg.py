@@ -29,7 +29,7 @@ TITLE_PX = 26
 """The height of a card's title."""
 PADDING_PX = 10
 """The room between a card's edge and its title."""
-GAP_PX = 6
+GAP_PX = 8
 """The room between the cards on a desk, and around them."""
 RADIUS_PX = 10
 FONT = "system-ui, Segoe UI, Roboto, sans-serif"
@@ -101,8 +101,9 @@ def desk(*rows: Sequence[str]) -> str:
         left: float = GAP_PX
         for place, svg in enumerate(row, 1):
             card_width = width - left if place == len(row) else size_of(svg)[0]
-            edge = box(0, 0, card_width, height, rx=RADIUS_PX, fill=PANEL, stroke=LINE)
-            shapes.append(moved(left, top, edge, svg))
+            edge = box(-1, -1, card_width + 2, height + 2, rx=RADIUS_PX + 1, fill=LINE)
+            panel = box(0, 0, card_width, height, rx=RADIUS_PX, fill=PANEL)
+            shapes.append(moved(left, top, edge, panel, svg))
             left += card_width + GAP_PX
         top += height + GAP_PX
     return picture(width + GAP_PX, top, *shapes, fill=DESK)

@@ -14,7 +14,6 @@ from widgets.palette import (
     SLATE,
     term_deep,
     term_line_colour,
-    term_tint,
 )
 from widgets.text.labels import commit_title
 from widgets.view_data.series import Step
@@ -65,9 +64,16 @@ LEFT = 48
 AXIS_PX = 24
 LANE_PX = 18
 BAR_PX = 15
-AREA_PERCENT = 18
 MIN_LINES_PX = 170
 BOTTOM_PX = 6
+
+FADE = (
+    f'<linearGradient id="fading" x2="0" y2="1"><stop stop-color="{ON_DEEP}" stop-opacity="0.8"/>'
+    f'<stop offset="1" stop-color="{ON_DEEP}" stop-opacity="0"/></linearGradient>'
+    '<mask id="fade" maskContentUnits="objectBoundingBox">'
+    '<rect width="1" height="1" fill="url(#fading)"/></mask>'
+)
+"""A mask that lets shapes fade downwards."""
 
 DASHED: dict[str, object] = {"fill": PANEL, "stroke": BAD, "stroke_dasharray": "2 2"}
 BAR_PAINTS: dict[str, dict[str, object]] = {
@@ -139,8 +145,8 @@ class StaticPlot:
 
     def svg(self) -> str:
         shapes = [
-            *self._areas(),
             *self._outages(),
+            f'{FADE}<g mask="url(#fade)">{"".join(self._areas())}</g>',
             *self._axes(),
             *self._time_labels(),
             *self._paths(),
@@ -167,16 +173,10 @@ class StaticPlot:
         return min(self._floor - 8 - share * (self._floor - 24), self._floor)
 
     def _areas(self) -> Iterator[str]:
-        """The area below each leader's line, which fades downwards."""
+        """The area below each leader's line. Newer terms cover older ones."""
         for leader in self._lines["leader_lines"]:
-            term = leader["term"]
             if path := self._path(leader["commits"], floor=self._y(self._low)):
-                yield (
-                    f'<linearGradient id="term-{term}" x2="0" y2="1">'
-                    f'<stop stop-color="{term_tint(term, AREA_PERCENT)}"/>'
-                    f'<stop offset="1" stop-color="{term_tint(term, 0)}"/></linearGradient>'
-                    f'<path d="{path}" fill="url(#term-{term})"/>'
-                )
+                yield f'<path d="{path}" fill="{LIGHT.term_tint(leader["term"])}"/>'
 
     def _outages(self) -> Iterator[str]:
         for from_ms, to_ms in self._lines["outages"]:

@@ -54,7 +54,7 @@ def _partition_faults(groups: list[list[ServerId]]) -> Iterator[ServerFault]:
             if len(group) == 1 or len(group) < max(sizes):
                 yield ServerFault(server, "cut", ("cut off",))
             elif sizes.count(len(group)) > 1:
-                yield ServerFault(server, "cut", (f"cut off ({' '.join(group)})", "cut off"))
+                yield ServerFault(server, "cut", (f"partition ({' '.join(group)})", "partition"))
 
 
 def _faulty_directions(

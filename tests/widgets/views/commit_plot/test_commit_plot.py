@@ -281,7 +281,9 @@ def test_an_even_split_names_its_sides_and_cuts_nobody_off():
     cluster = Cluster(size=4, seed=1)
     cluster.partition({"S1", "S2"})
     cluster.run_for(10)
-    assert list(lanes_of(cluster).values()) == 2 * [["cut off (S1 S2)"]] + 2 * [["cut off (S3 S4)"]]
+    assert list(lanes_of(cluster).values()) == 2 * [["partition (S1 S2)"]] + 2 * [
+        ["partition (S3 S4)"]
+    ]
 
 
 @pytest.mark.parametrize("action, label", [("isolate", "cut off"), ("pause", "paused")])

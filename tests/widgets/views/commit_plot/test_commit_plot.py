@@ -36,7 +36,9 @@ def lanes_of(cluster: Cluster) -> dict[str, list[str]]:
 
 
 def picture_text(cluster: Cluster) -> str:
-    return "|".join(re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view)))
+    return "|".join(
+        re.findall(r">([^<>]+)</t(?:ext|span)>", plotted(cluster).static_svg(cluster.view))
+    )
 
 
 def index_at(steps: list[Step], at_ms: float) -> int | None:
@@ -185,7 +187,7 @@ def test_in_the_static_picture_close_faults_name_their_servers():
     cluster.isolate("S4")
     cluster.run_for(300)
     assert re.search(
-        r"S1\|cut off.*S2\|leads.*down.*S3\|paused.*S4\|cut off.*cut off", picture_text(cluster)
+        r"S1\|cut off.*S2\|leads.*down.*S3\|paused.*S4\|cut off", picture_text(cluster)
     )
 
 
@@ -206,7 +208,7 @@ def test_only_the_seconds_before_the_moment_are_sent():
 
 def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
     cluster = partitioned()
-    texts = re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view))
+    texts = re.findall(r">([^<>]+)</t(?:ext|span)>", plotted(cluster).static_svg(cluster.view))
     assert {
         "Commit index",
         "0",

@@ -113,8 +113,7 @@ class LabGrid(FrameObserver):
     def show(self, frame: Frame) -> None:
         """Show the selected run, and the compared one to the right of it."""
         is_comparing = frame.lab.compared_run is not None
-        has_few_logs = not is_comparing and len(frame.view.servers) <= FEW_SERVERS
-        self._toggle_class("rl-lab-few-logs", has_few_logs)
+        self._toggle_class("rl-lab-few-logs", len(frame.view.servers) <= FEW_SERVERS)
         self._toggle_class("rl-about-stores", _is_about_stores(frame.check_report))
         shows_comparison = self._compared_box in self.box.children
         if is_comparing == shows_comparison:

@@ -1,7 +1,8 @@
-// The lab's grid. Each view is a bundle of its own, so what they share is kept on the grid's element:
+// The lab's grid. Each view is a bundle of its own, so their shared state is on the grid's element:
 //
 //   class rl-without-NAME   the view is not chosen (lab_grid.py at first, and then `chooseViews`)
 //   class rl-lab-comparing  two runs are shown (lab_grid.py)
+//   class rl-lab-few-logs   the cluster has few servers (lab_grid.py)
 //   class rl-about-stores   the checks have found something that kvStore shows (lab_grid.py)
 //   data-preferred          the view that the user asked for while others had to give way
 //   data-panel, data-why    a panel (drawer.js) or an answer (why.js) is open
@@ -19,7 +20,7 @@ import { addSplitters } from "./splitters.js";
 const WIDE_RATIO = 1.8;
 
 /** From this height, in units of --rl-px, a compared run shows both its logs and its stores. */
-const TALL_UNITS = 520;
+const TALL_UNITS = { fewLogs: 520, manyLogs: 620 };
 
 const INPUTS = ["class", "data-preferred", "data-panel", "data-open-tab", "data-why"];
 
@@ -86,6 +87,7 @@ function situationOf(grid) {
   const panel = grid.getAttribute("data-panel");
   const preferred = VIEWS.filter((name) => name === grid.dataset.preferred);
   if (grid.matches(".rl-about-stores[data-open-tab=Checks]")) preferred.push("stores", "logs");
+  const tallUnits = TALL_UNITS[grid.matches(".rl-lab-few-logs") ? "fewLogs" : "manyLogs"];
   return {
     chosen: chosenViews(grid),
     preferred,
@@ -93,7 +95,7 @@ function situationOf(grid) {
     hasAnswer: hasColumns && grid.hasAttribute("data-why"),
     isComparing: grid.matches(".rl-lab-comparing"),
     isWide: grid.clientWidth >= WIDE_RATIO * grid.clientHeight,
-    isTall: hasColumns && grid.clientHeight >= TALL_UNITS * unitOf(grid),
+    isTall: hasColumns && grid.clientHeight >= tallUnits * unitOf(grid),
   };
 }
 

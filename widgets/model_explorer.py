@@ -55,8 +55,8 @@ class ModelExplorer(Unsendable, VBox):
         KernelHeartbeat(*self._views)
         ring.on_command(self._handle)
         self._choices.on_command(self._handle)
-        self._choices.add_class("rl-lab-choices")
-        super().__init__([Box(self._views, "rl-lab-situation")], "rl-lab")
+        cards = [view.add_class("rl-place").add_class("rl-card") for view in self._views]
+        super().__init__([Box(cards, "rl-lab-row", "rl-lab-model")], "rl-lab")
         place(self, layout)
         self._show_latest_state()
         cell, execution = cell_outputs.current_execution()

@@ -1,7 +1,9 @@
 """The ModelExplorer in a browser, with a path to the violation of a wrong rule."""
 
 import re
+from random import Random
 
+import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, opened
@@ -22,6 +24,14 @@ from raftcore.modelcheck import Bounds, ModelPath
 from widgets import ModelExplorer
 
 ModelExplorer(ModelPath(Bounds(size=1, terms=1, commands=0, slow_disks=True)))
+"""
+
+ANY_PATH = """
+from raftcore.modelcheck import Bounds, ModelPath
+from widgets import ModelExplorer
+
+bounds = Bounds(size={size}, terms=3, commands=2, crashes=2)
+ModelExplorer(ModelPath(bounds), layout={{"width": "{width}px"}})
 """
 
 FORGETFUL = """
@@ -67,6 +77,26 @@ def test_a_person_goes_back_from_a_violation_and_goes_another_way(notebook: Page
     expect(notebook.locator(".rl-ring .rl-sections")).to_be_hidden()
     notebook.keyboard.press("r")
     expect(said.last).to_have_text("S3 restarts", timeout=LIMIT_MS)
+
+
+@pytest.mark.parametrize("width", [540, 1200], ids=["beside a docked lab", "alone"])
+@pytest.mark.parametrize("size", [3, 5])
+def test_the_explorer_fits_into_a_laptops_notebook_on_any_path(
+    notebook: Page, width: int, size: int
+):
+    notebook.set_viewport_size({"width": 1366, "height": 657})
+    put(notebook, ANY_PATH.format(size=size, width=width))
+    history = notebook.get_by_role("list", name="what was chosen").get_by_role("listitem")
+    room = notebook.locator(".jp-WindowedPanel-outer:visible").bounding_box()
+    random = Random(size)
+    for step in range(1, 13):
+        choices(notebook).first.wait_for(timeout=LIMIT_MS)
+        random.choice(choices(notebook).all()).click()
+        expect(history).to_have_count(step, timeout=LIMIT_MS)
+        explorer = notebook.locator(".rl-lab").bounding_box()
+        latest = history.last.bounding_box()
+        assert explorer["height"] <= room["height"]
+        assert latest["y"] + latest["height"] <= explorer["y"] + explorer["height"]
 
 
 def test_what_a_disk_has_not_synced_is_said_where_it_is(notebook: Page):

@@ -126,8 +126,9 @@ def test_a_story_in_a_notebook_leads_into_the_live_lab(notebook: Page):
     [TOLD_RUN.format(size=3), TOLD_RUN.format(size=5), LONG_CAPTION],
     ids=["3 servers", "5 servers", "a long caption"],
 )
-def test_a_story_fits_into_a_laptops_notebook_at_every_step(notebook: Page, code: str):
-    notebook.set_viewport_size(LAPTOP)
+@pytest.mark.parametrize("width", [1366, 720], ids=["alone", "as narrow as beside a docked lab"])
+def test_a_story_fits_into_a_laptops_notebook_at_every_step(notebook: Page, code: str, width: int):
+    notebook.set_viewport_size(LAPTOP | {"width": width})
     page = opened(notebook, code)
     count = page.locator(".rl-caption .rl-count")
     expect(count).to_contain_text("1 of", timeout=LIMIT_MS)

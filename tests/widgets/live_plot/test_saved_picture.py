@@ -62,6 +62,8 @@ class WatchedLock:
 
     def __init__(self, lock: Any) -> None:
         self._lock = lock
+        self.acquire = lock.acquire
+        self.release = lock.release
         self.on_wait: Callable[[], None] = lambda: None
 
     def __enter__(self) -> None:
@@ -119,6 +121,26 @@ def test_a_cell_may_end_anywhere_in_a_drawing(cluster, plot, notebook, monkeypat
         thread.resume.set()
         thread.join()
         assert saved_picture == notebook.picture == f"LivePlot at {cluster.now_ms:,.0f} ms"
+        if not thread.has_stalled:
+            break
+    assert line_count > 10
+
+
+def test_a_heartbeat_may_come_anywhere_in_a_drawing(cluster, plot, notebook):
+    """A new picture with the previous moment's description would count as up to date."""
+    for line_count in count():
+        cluster.run_for(1)
+        plot._catch_up()
+        cluster.run_for(1)
+        plot._player.publish()
+        thread = SlowThread(lambda: plot._tick(plot._pacer_token, False), line_count)
+        thread.start()
+        thread.is_idle.wait()
+        plot._player._beat(1)
+        thread.resume.set()
+        thread.join()
+        live_plot._update_pictures(None)
+        assert notebook.picture == f"LivePlot at {cluster.now_ms:,.0f} ms"
         if not thread.has_stalled:
             break
     assert line_count > 10

@@ -102,7 +102,7 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     expect(plot.get_by_text("leads term 1").last).to_be_visible(timeout=LIMIT_MS)
 
     use_theme(page, DARK)
-    expect(plot.locator(".xtick text").first).to_have_css("fill", "rgb(255, 255, 255)")
+    expect(plot.get_by_text("Commit index")).to_have_css("fill", re.compile(r"srgb 0\.9"))
     run_all(page)
     expect(plot).to_have_count(1, timeout=LIMIT_MS)
     expect(plot).to_contain_text("Commit index", timeout=LIMIT_MS)
@@ -184,9 +184,11 @@ def test_our_styles_reach_plotlys_text_hover_box_and_buttons(notebook: Page):
     plot = notebook.locator(".rl-live-plot")
     expect(plot.locator(".xtick text").first).to_be_visible(timeout=3 * LIMIT_MS)
     plot.evaluate("(view) => view.style.setProperty('--rl-ink', 'rgb(1, 2, 3)')")
+    plot.evaluate("(view) => view.style.setProperty('--rl-soft', 'rgb(7, 8, 9)')")
     plot.evaluate("(view) => view.style.setProperty('--rl-panel', 'rgb(4, 5, 6)')")
 
-    expect(plot.locator(".xtick text").first).to_have_css("fill", "rgb(1, 2, 3)")
+    expect(plot.locator(".annotation-text tspan")).to_have_css("fill", "rgb(1, 2, 3)")
+    expect(plot.locator(".xtick text").first).to_have_css("fill", "rgb(7, 8, 9)")
     expect(plot.locator(".rl-live-plot-moment")).to_have_css("right", "120px")
     wait_until(notebook, lambda: fills_of_hover_box(plot) == ["rgb(4, 5, 6)"])
 

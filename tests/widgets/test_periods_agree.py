@@ -1,5 +1,6 @@
 """The tables, the Timeline, the scrubber and the plots show the same leaderships and faults."""
 
+import re
 from contextlib import suppress
 from itertools import pairwise
 from math import inf
@@ -100,7 +101,7 @@ def test_all_show_the_same_leaderships(cluster: Cluster):
 
     bars = draw(series_of(cluster)).bars
     for server in cluster.server_ids:
-        drawn = [bar for bar in bars if bar.title.startswith(f"{server} leader")]
+        drawn = [bar for bar in bars if re.match(f"{server} (paused · )?leader", bar.title)]
         spans = [(row.from_ms, row.to_ms) for row in table if row.leader == server]
         assert merged(spans_of(drawn)) == merged(spans)
 

@@ -6,7 +6,9 @@ from msgspec import Struct
 from raftcore.trace.leaderships import Leadership
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
-from widgets.figures.canvas import BAR_LABEL, CLEAR, RED, Span, plain
+from widgets.figure_colours import CLEAR, RED
+from widgets.figures.canvas import BAR_LABEL, Span, fitting_label, plain
+from widgets.palette import translucent
 from widgets.view_data.series import FaultBand, series_of
 from widgets.views.timeline.drawing import period as span_text
 
@@ -45,7 +47,7 @@ def _in_lanes(leaderships: list[Leadership]) -> tuple[tuple[Leadership, ...], ..
 def fault_bars(
     faults: tuple[FaultBand, ...], window: Span, label_span: Span, bottom_y: float
 ) -> list[go.Bar]:
-    """A pale band for each fault, and its name.
+    """A pale band for each fault, with its kind and, where they fit, its details.
 
     Args:
         faults: The faults to draw.
@@ -58,26 +60,33 @@ def fault_bars(
         min(fault.end_ms, window[1]) - begin for fault, begin in zip(faults, begins, strict=True)
     ]
 
-    def bars(name: str, top: float, bottom: float) -> go.Bar:
+    def bars(name: str, top: float, bottom: float, fill: str) -> go.Bar:
         y = [(top + bottom) / 2] * len(faults)
         width = abs(top - bottom)
         return go.Bar(
-            name=name, orientation="h", base=begins, x=lengths, y=y, width=width, showlegend=False
+            name=name,
+            orientation="h",
+            base=begins,
+            x=lengths,
+            y=y,
+            width=width,
+            marker={"color": fill, "line_width": 0},
         )
 
-    # Each label is the text of a transparent bar.
+    top, bottom = label_span
+    middle = (top + bottom) / 2
+    kinds = [
+        fitting_label(fault.summaries, length, window[1] - window[0])
+        for fault, length in zip(faults, lengths, strict=True)
+    ]
+    hovers = [
+        f"{plain(fault.label)}<br>{span_text(fault.begin_ms, fault.end_ms)}" for fault in faults
+    ]
+    labels = {**BAR_LABEL, "textfont": {"color": RED, "size": 11}, "hovertext": hovers}
     return [
-        bars("faults", label_span[0], bottom_y).update(
-            marker={"color": RED, "opacity": 0.1, "line_width": 0}, hoverinfo="skip"
-        ),
-        bars("fault labels", *label_span).update(
-            BAR_LABEL,
-            marker={"color": CLEAR, "line_width": 0},
-            text=[plain(fault.label) for fault in faults],
-            textfont={"color": RED},
-            hovertext=[
-                f"{plain(fault.label)}<br>{span_text(fault.begin_ms, fault.end_ms)}"
-                for fault in faults
-            ],
+        bars("faults", top, bottom_y, translucent(RED, 5)).update(hoverinfo="skip"),
+        bars("fault kinds", top, middle, translucent(RED, 10)).update(labels, text=kinds),
+        bars("fault labels", middle, bottom, CLEAR).update(
+            labels, text=[plain(fault.label) for fault in faults]
         ),
     ]

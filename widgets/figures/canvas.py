@@ -1,5 +1,6 @@
-"""What all figures share: types, colours, layout and small helpers."""
+"""What all figures share: types, the template, layout and small helpers."""
 
+from collections.abc import Sequence
 from html import escape
 from textwrap import wrap
 from typing import Any, TypeAlias
@@ -9,22 +10,19 @@ import plotly.graph_objects as go
 from numpy.typing import NDArray
 
 from raftcore._support.printable import printable
-from widgets.palette import LINE_COLOURS
+from widgets.figure_colours import CLEAR, FAINT, GRID, INK
+from widgets.palette import LIGHT, LINE_COLOURS, MID
+from widgets.views.commit_plot.plot_labels import text_px
+from widgets.views.svg import FONT
 
 Figure: TypeAlias = Any  # plotly has no types
 Props: TypeAlias = dict[str, Any]
 Numbers: TypeAlias = NDArray[np.float64]
 Span: TypeAlias = tuple[float, float]
 
-# These colours are readable on light and dark backgrounds. BLUE is from the Okabe–Ito palette.
-GREY = "#77838f"
-RED = "#d0453b"
-BLUE = "#56b4e9"
-
-FAINT = "rgba(119, 131, 143, 0.35)"
-CLEAR = "rgba(0, 0, 0, 0)"
 _AXIS: Props = {
-    "gridcolor": "rgba(119, 131, 143, 0.22)",
+    "gridcolor": GRID,
+    "linecolor": FAINT,
     "zeroline": False,
     "automargin": True,
     "separatethousands": True,
@@ -37,9 +35,9 @@ TEMPLATE = go.layout.Template(
     layout={
         "paper_bgcolor": CLEAR,
         "plot_bgcolor": CLEAR,
-        "font": {"family": "system-ui, Segoe UI, Roboto, sans-serif", "size": 12, "color": GREY},
+        "font": {"family": FONT, "size": 12, "color": INK},
         "title": {
-            "font": {"size": 14, "weight": 600},
+            "font": {"size": 14, "weight": 700},
             "subtitle": {"font": {"size": 12}},
             "x": 0,
             "y": 1,
@@ -56,8 +54,8 @@ TEMPLATE = go.layout.Template(
         "modebar": {
             "remove": ["select2d", "lasso2d", "autoScale2d", "zoomIn2d", "zoomOut2d"],
             "bgcolor": CLEAR,
-            "color": GREY,
-            "activecolor": BLUE,
+            "color": MID,
+            "activecolor": LIGHT.accent,
         },
     }
 )
@@ -76,8 +74,15 @@ BAR_LABEL: Props = {
     "textangle": 0,
     "hoverinfo": "text",
 }
-BARS: Props = {"barmode": "overlay", "uniformtext": {"minsize": 11, "mode": "hide"}}
-"""Layout settings that hide a label if it does not fit its bar."""
+BARS: Props = {
+    "barmode": "overlay",
+    "barcornerradius": 3,
+    "uniformtext": {"minsize": 11, "mode": "hide"},
+}
+"""Layout settings for rounded bars, whose labels are hidden if they do not fit."""
+
+TIME_AXIS_PX = 480
+"""Labels are chosen for a time axis of this length, as in a notebook beside a docked lab."""
 
 NOTE_CHARACTERS = 78
 """The length of a line of the note below a title. This many characters fit beside a docked lab."""
@@ -115,10 +120,20 @@ def empty(message: str) -> Figure:
         "yref": "paper",
         "x": 0.5,
         "y": 0.5,
-        "font": {"size": 13, "color": GREY},
+        "font": {"size": 13},
     }
     hidden_axis = {"visible": False}
     return canvas([], "", height=120, xaxis=hidden_axis, yaxis=hidden_axis, annotations=[note])
+
+
+def label_ms(label: str, axis_ms: float) -> float:
+    """The time that a bar needs for this label, on an axis that shows `axis_ms`."""
+    return (text_px(label) + 6) / TIME_AXIS_PX * axis_ms  # Plotly pads it by 3 px on each side.
+
+
+def fitting_label(labels: Sequence[str], room_ms: float, axis_ms: float) -> str:
+    """The first label that fits, or else the last, which a wider figure or a zoom may show."""
+    return next((label for label in labels if label_ms(label, axis_ms) <= room_ms), labels[-1])
 
 
 def plain(text: str) -> str:

@@ -3,9 +3,12 @@
 from collections.abc import Iterator, Mapping
 from itertools import accumulate
 
-from widgets.figures.canvas import CLEAR, GREY, RED, Props, Span, plain
-from widgets.figures.panels import SMALLEST_TEXT_PX, PlotlyTrace, Rectangle, Room, boxes, pale
-from widgets.palette import term_tint
+from msgspec import Struct
+
+from widgets.figure_colours import CLEAR, FAINT, GRID, INK, RED, SHADE
+from widgets.figures.canvas import Props, Span, plain
+from widgets.figures.panels import SMALLEST_TEXT_PX, PlotlyTrace, Rectangle, Room, boxes
+from widgets.palette import MID, ON_DEEP, term_deep, term_tint, translucent
 from widgets.view_data.series import TimelineSeries
 from widgets.views.commit_plot.commit_lanes import (
     CommitLane,
@@ -38,9 +41,36 @@ MAX_PERIODS = 30
 """The maximum number of periods in a lane. More would be unreadable and slow to draw."""
 
 OMISSION = "earlier leaders and faults are not shown"
-FILLS = {"created": GREY, "cut": pale(RED, 0.07), "paused": pale(GREY, 0.2), "down": "#5c6670"}
-OUTLINES = {"cut": RED, "paused": GREY, "link": pale(RED, 0.4), "fault": pale(RED, 0.4)}
-RED_LABELS = ("cut", "link", "fault")
+SPACE = "\N{NO-BREAK SPACE}"
+
+
+class Paint(Struct, frozen=True):
+    """The colours of a bar, and of the text in it."""
+
+    fill: str
+    outline: str
+    ink: str
+
+
+LINK_PAINT = Paint(CLEAR, translucent(RED, 50), INK)
+PAINTS = {
+    "created": Paint(MID, MID, INK),
+    "link": LINK_PAINT,
+    "fault": LINK_PAINT,
+    "cut": Paint(CLEAR, RED, RED),
+    "paused": Paint(GRID, MID, INK),
+    "down": Paint(FAINT, FAINT, INK),
+}
+
+
+class Label(Struct, frozen=True):
+    """A text. `position` is plotly's name for the side of (x, y) on which it stands."""
+
+    x: float
+    y: float
+    words: str
+    position: str = "middle right"
+    ink: str = INK
 
 
 class LaneTraces:
@@ -76,88 +106,101 @@ class LaneTraces:
         """The shade of outages and the lanes, on a time axis of this width."""
         floor, top = self._y_span
         shades = [
-            self._box((floor + top) / 2, span, pale(GREY, 0.1)) for span in outage_spans(self.lanes)
+            self._box((floor + top) / 2, span, fill=SHADE) for span in outage_spans(self.lanes)
         ]
         yield boxes("outages", shades, top - floor, hoverinfo="skip")
         yield from self._bars(self._axis_ms / max(width_px, 1) * self._text_scale)
         names = [
-            (self._from_ms, y, f"{lane['servers'][0]}\N{NO-BREAK SPACE}")
+            Label(self._from_ms, y, lane["servers"][0] + SPACE, "middle left")
             for y, lane in self._lanes_by_y.items()
             if row_count(lane) == 1
         ]
-        yield _text_trace("names of lanes", names, "middle left")
+        yield _text_trace("names of lanes", names)
 
     def index_labels(self, commits: Mapping[str, int], end_ms: float) -> PlotlyTrace:
         """Each lane's commit index, and the texts that have a row of their own."""
         texts = []
         for y, lane in self._lanes_by_y.items():
             indexes = [commits[name] for name in lane["servers"] if name in commits]
-            texts.append((end_ms, y, f"\N{NO-BREAK SPACE}{range_text(indexes)}"))
+            texts.append(Label(end_ms, y, SPACE + range_text(indexes)))
             if row_count(lane) > 1:
-                texts.append((self._from_ms, y + self._row_height, lane_name(lane["servers"])))
+                texts.append(Label(self._from_ms, y + self._row_height, lane_name(lane["servers"])))
         if self._omits_periods:
-            texts.append((self._from_ms, self._top - self._row_height / 2, OMISSION))
-        return _text_trace("notes of lanes", texts, "middle right")
+            texts.append(Label(self._from_ms, self._top - self._row_height / 2, OMISSION))
+        return _text_trace("notes of lanes", texts)
 
-    def _box(self, y: float, span: Span, fill: str, hover: str = "") -> Rectangle:
-        return Rectangle(y, span[0], min(span[1], self._to_ms), hover=hover, fill=fill)
+    def _box(self, y: float, span: Span, **looks: str) -> Rectangle:
+        return Rectangle(y, span[0], min(span[1], self._to_ms), **looks)
+
+    def _span(self, bar: PlacedBar) -> Span:
+        return bar.period["begin_ms"], min(end_of(bar.period), self._to_ms)
 
     def _bars(self, pixel_ms: float) -> Iterator[PlotlyTrace]:
-        """The bars on their tracks, and their key. A pixel stands for `pixel_ms`."""
+        """The bars on their tracks, with labels and a key. A pixel stands for `pixel_ms`.
+
+        The pixels only choose the labels. All places are times, which hold at any width and zoom.
+        """
 
         def x(at_ms: float) -> float:
             return (min(at_ms, self._to_ms) - self._since_ms) / pixel_ms
 
+        def time_ms(x: float) -> float:
+            return self._since_ms + x * pixel_ms
+
         width = x(self._to_ms)
-        bars = [
-            (y, bar, self._hover(lane, bar.period))
-            for y, lane in self._lanes_by_y.items()
-            for bar in place_bars(lane["bars"], x, width, self._now_ms)
-        ]
+        bars = []
+        tooltips = []
+        for y, lane in self._lanes_by_y.items():
+            for bar in place_bars(lane["bars"], x, width, self._now_ms):
+                bars.append((y, bar))
+                wide_span = time_ms(bar.left), time_ms(bar.right)
+                tooltips.append(self._box(y, wide_span, hover=self._hover(lane, bar.period)))
         height = BAR_SHARE * self._row_height
         span = self._since_ms, self._to_ms
-        tracks = [self._box(y, span, pale(GREY, 0.07)) for y in self._lanes_by_y]
+        tracks = [self._box(y, span, fill=SHADE) for y in self._lanes_by_y]
         yield boxes("lanes", tracks, height, hoverinfo="skip")
-        yield from self._paint(("leaders and faults", "labels"), bars, height, pixel_ms)
-        pixel_height = self._row_height / LANE_PX
+        yield self._painted_bars(bars, height)
+        yield boxes("leaders and faults", tooltips, height)
+        yield self._spare_labels(bars)
+        # Plotly would remove an empty label, and not draw it again once the bar has grown.
+        yield _text_trace("labels", [self._label(y, bar) for y, bar in bars if bar.label])
+        row_height = ROW_PX * self._row_height / LANE_PX
         samples = [
-            (self._y_span[1] - (row + 0.5) * ROW_PX * pixel_height, sample, sample.label)
-            for row, sample in place_key([bar for _, bar, _ in bars], width)
+            (time_ms(sample.right), self._y_span[1] - (row + 0.5) * row_height, sample)
+            for row, sample in place_key([bar for _, bar in bars], width)
         ]
-        yield from self._paint(
-            ("key", "labels of key"), samples, SWATCH_PX * pixel_height, pixel_ms
-        )
+        yield _key_trace(samples)
 
-    def _paint(
-        self,
-        names: tuple[str, str],
-        bars: list[tuple[float, PlacedBar, str]],
-        height: float,
-        pixel_ms: float,
-    ) -> Iterator[PlotlyTrace]:
-        """A trace of bars and one of their labels. Each bar comes with its y and its hover text."""
-        rectangles = []
-        outlines = []
-        labels = []
-        inks = []
-        for y, bar, hover in bars:
-            kind = bar.period["kind"]
-            term = bar.period["term"]
-            fill = FILLS.get(kind, CLEAR) if term is None else term_tint(term)
-            span = self._since_ms + bar.left * pixel_ms, self._since_ms + bar.right * pixel_ms
-            rectangles.append(self._box(y, span, fill, hover))
-            outlines.append(OUTLINES.get(kind, CLEAR))
-            # Plotly would remove an empty label, and not draw it again once the bar has grown.
-            if bar.label:
-                labels.append((self._since_ms + bar.label_x * pixel_ms, y, bar.label))
-                ink = RED if kind in RED_LABELS and term is None else GREY
-                inks.append("white" if kind == "down" and bar.contains_label else ink)
-        bar_trace = boxes(names[0], rectangles, height, marker={"line": {"width": 1}})
-        bar_trace.data["marker.line.color"] = outlines
-        yield bar_trace
-        label_trace = _text_trace(names[1], labels, "middle right")
-        label_trace.data["textfont.color"] = inks
-        yield label_trace
+    def _painted_bars(self, bars: list[tuple[float, PlacedBar]], height: float) -> PlotlyTrace:
+        """The bars at their true times. The briefest are only an outline, and lie on top."""
+        bars = sorted(bars, key=lambda y_and_bar: y_and_bar[1].left - y_and_bar[1].right)
+        rectangles = [self._box(y, self._span(bar), fill=_paint(bar).fill) for y, bar in bars]
+        trace = boxes("bars", rectangles, height, marker={"line": {"width": 1}}, hoverinfo="skip")
+        trace.data["marker.line.color"] = [_paint(bar).outline for _, bar in bars]
+        return trace
+
+    def _spare_labels(self, bars: list[tuple[float, PlacedBar]]) -> PlotlyTrace:
+        """Names for the bars without a label, which plotly shows if a width or a zoom has room."""
+        rectangles = [
+            self._box(y, self._span(bar), text=plain(bar.name), ink=_paint(bar).ink)
+            for y, bar in bars
+            if not bar.label
+        ]
+        # Plotly asks for more height around a text than a lane has.
+        height = 2 * self._row_height
+        return boxes("spare labels", rectangles, height, insidetextanchor="start", hoverinfo="skip")
+
+    def _label(self, y: float, bar: PlacedBar) -> Label:
+        begin_ms, end_ms = self._span(bar)
+        ink = _paint(bar).ink
+        if bar.contains_label and bar.has_words:
+            return Label(begin_ms, y, SPACE + bar.label, ink=ink)
+        if bar.contains_label:
+            return Label((begin_ms + end_ms) / 2, y, bar.label, "middle center", ink)
+        ink = RED if ink == RED else INK
+        if bar.label_x < bar.left:
+            return Label(begin_ms, y, bar.label + SPACE, "middle left", ink)
+        return Label(end_ms, y, SPACE + bar.label, ink=ink)
 
     def _hover(self, lane: CommitLane, bar: LanePeriod) -> str:
         """The periods that hold where a bar begins. An edge of the view is not a beginning."""
@@ -182,12 +225,34 @@ def _complete_since_ms(series: TimelineSeries, from_ms: float, to_ms: float) -> 
     return min(max(from_ms, series.since_ms, *omitted_starts_ms), to_ms)
 
 
-def _text_trace(name: str, texts: list[tuple[float, float, str]], position: str) -> PlotlyTrace:
-    """Texts, each with its x and y."""
+def _paint(bar: PlacedBar) -> Paint:
+    """A leader has its term's deep colour, or its tint while it has a fault."""
+    kind = bar.period["kind"]
+    term = bar.period["term"]
+    if term is None:
+        return PAINTS[kind]
+    if kind == "leads":
+        return Paint(term_deep(term), term_deep(term), ON_DEEP)
+    return Paint(term_tint(term), PAINTS[kind].outline, INK)
+
+
+def _text_trace(name: str, labels: list[Label]) -> PlotlyTrace:
     style = {"type": "scatter", "mode": "text", "cliponaxis": False, "hoverinfo": "skip"}
     props: Props = {
-        "x": [x for x, _, _ in texts],
-        "y": [y for _, y, _ in texts],
-        "text": [plain(words) for _, _, words in texts],
+        "x": [label.x for label in labels],
+        "y": [label.y for label in labels],
+        "text": [plain(label.words) for label in labels],
+        "textposition": [label.position for label in labels],
+        "textfont.color": [label.ink for label in labels],
     }
-    return PlotlyTrace(name, style | {"textposition": position}, props)
+    return PlotlyTrace(name, style, props)
+
+
+def _key_trace(samples: list[tuple[float, float, PlacedBar]]) -> PlotlyTrace:
+    """A square and a name for each sample, which comes with its x and y."""
+    trace = _text_trace("key", [Label(x, y, SPACE + sample.label) for x, y, sample in samples])
+    marker = {"symbol": "square", "size": SWATCH_PX, "line": {"width": 1}}
+    trace.style.update(mode="markers+text", marker=marker)
+    trace.data["marker.color"] = [_paint(sample).fill for _, _, sample in samples]
+    trace.data["marker.line.color"] = [_paint(sample).outline for _, _, sample in samples]
+    return trace

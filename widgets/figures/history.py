@@ -28,35 +28,20 @@ from raftcore.statemachine.display_text import value_text
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Get
 from raftcore.vocabulary.public import public_function
+from widgets.figure_colours import CLEAR, INK, RED, SOFT
 from widgets.figures.background import Background, background_of, fault_bars
-from widgets.figures.canvas import (
-    BAR_LABEL,
-    BARS,
-    CLEAR,
-    GREY,
-    RED,
-    TIME_AXIS,
-    Figure,
-    canvas,
-    plain,
-)
-from widgets.palette import term_tint
+from widgets.figures.canvas import BAR_LABEL, BARS, TIME_AXIS, Figure, canvas, plain
+from widgets.palette import LIGHT, ON_DEEP, SLATE, term_deep
 from widgets.text.commands import command_text
 from widgets.text.format import clip
 from widgets.views.timeline.drawing import period
-
-# White text is readable on slate, and slate is visible on light and dark backgrounds.
-SLATE = "#5b6770"
-PAPER = "#ffffff"
-INK = "#1f2a33"
-SEAM = "#dfe3e8"
 
 PALE_OPACITY = 0.35
 ROW_PX = 38
 BOTTOM_PX = 40
 
 # These four are shares of a row's height.
-FAULT_LABEL_HEIGHT = 0.7
+FAULT_LABEL_HEIGHT = 1.2
 BAR_HEIGHT = 0.62
 DISC_OFFSET = 0.37
 OPEN_BAR_HEIGHT = 0.12
@@ -217,13 +202,13 @@ class _HistoryPlot:
                 f"{leadership.leader} · term {leadership.term}" for _, leadership in leaderships
             ],
             "hovertext": hovers,
-            "insidetextfont": {"color": GREY, "size": 11},
+            "insidetextfont": {"color": ON_DEEP, "size": 11},
         }
         geometry = self._bar_geometry(
             (leadership.from_ms, leadership.to_ms) for _, leadership in leaderships
         )
         marker = {
-            "color": [term_tint(leadership.term) for _, leadership in leaderships],
+            "color": [term_deep(leadership.term) for _, leadership in leaderships],
             "line": {"width": 0},
         }
         y = [lane + 0.5 for lane, _ in leaderships]
@@ -251,7 +236,7 @@ class _HistoryPlot:
         ]
         # a light outline separates filled bars that touch
         outlines = [
-            colour if is_hollow or operation.ok is None else SEAM
+            colour if is_hollow or operation.ok is None else LIGHT.line
             for operation, is_hollow, colour in zip(operations, hollow_flags, colours, strict=True)
         ]
         texts = {
@@ -259,7 +244,7 @@ class _HistoryPlot:
             "hovertext": [self._hover(operation) for operation in operations],
             "insidetextfont": {
                 "size": 11,
-                "color": [GREY if is_hollow else PAPER for is_hollow in hollow_flags],
+                "color": [INK if is_hollow else ON_DEEP for is_hollow in hollow_flags],
             },
         }
         marker = {
@@ -313,12 +298,12 @@ class _HistoryPlot:
         has_numbers = len(order) <= MAX_NUMBERED
         marker = {
             "size": 13 if has_numbers else 6,
-            "color": PAPER,
+            "color": ON_DEEP,
             "line": {"width": 1.2, "color": SLATE},
         }
         texts = {
             "text": [str(number) for number, _ in order],
-            "textfont": {"size": 9, "color": INK},
+            "textfont": {"size": 9, "color": LIGHT.ink},
             "hovertext": [f"{number}. {self._hover(operation)}" for number, operation in order],
         }
         mode = "markers+text" if has_numbers else "markers"
@@ -328,7 +313,7 @@ class _HistoryPlot:
                 x=x,
                 y=y,
                 mode="lines",
-                line={"width": 1, "color": GREY, "dash": "dot"},
+                line={"width": 1, "color": SOFT, "dash": "dot"},
                 hoverinfo="skip",
             ),
             go.Scatter(

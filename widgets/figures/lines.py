@@ -15,7 +15,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.trace.view import ClusterView
-from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
+from widgets.figure_colours import SOFT
+from widgets.figures.canvas import TIME_AXIS, Props, Span, plain
 from widgets.figures.panels import LEFT_PX, Panel, PanelDrawing, PlotlyTrace, Room
 from widgets.figures.value_axis import ValueAxis
 from widgets.palette import LINE_COLOURS
@@ -62,7 +63,7 @@ class Lines(Panel):
         "tickangle": 0,
         "hoverformat": ",.1f",
         "spikethickness": 1,
-        "spikecolor": GREY,
+        "spikecolor": SOFT,
     }
     yaxis: ClassVar[Props] = {
         "nticks": 6,

@@ -22,7 +22,8 @@ from msgspec.structs import replace
 
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
-from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
+from widgets.figure_colours import CLEAR, INK
+from widgets.figures.canvas import BARS, TEMPLATE, Figure, Props, Span
 from widgets.figures.value_axis import ValueAxis
 from widgets.play.frame import Frame
 from widgets.size_limit import require_drawable
@@ -53,7 +54,6 @@ LARGER_TEXT_FROM_PX = 520, 800, 1_100
 CHARACTER_EM = 0.64
 """Python can't measure text. This is a digit's width in a wide font; most letters take less."""
 
-SHADE = "rgba(119, 131, 143, 0.16)"
 OWN_PREFIX = "panel"
 """The start of the `meta` of each trace that updates change. The user may add other traces."""
 
@@ -61,8 +61,7 @@ LAYOUT: Props = {
     "template": TEMPLATE,
     "showlegend": False,
     "margin": {"autoexpand": False},
-    "barmode": "overlay",
-    "uniformtext": {"mode": "hide"},  # hides text that does not fit its box
+    **BARS,
     "uirevision": OWN_PREFIX,  # a constant value keeps the zoom across updates
 }
 CAPTION: Props = {
@@ -150,7 +149,7 @@ class Rectangle(Struct, frozen=True):
     text: str = ""
     hover: str = ""
     fill: str = CLEAR
-    ink: str = GREY
+    ink: str = INK
 
 
 class Panel(ABC):
@@ -488,9 +487,3 @@ def cell_table(view: ClusterView, cells: Sequence[Struct], types: dict[str, str]
     """A row for each cell: the time of the view, and the fields that `types` names."""
     rows = [(view.at_ms, *(getattr(cell, name) for name in types)) for cell in cells]
     return pd.DataFrame(rows, columns=["at_ms", *types]).astype({"at_ms": "float64", **types})
-
-
-def pale(colour: str, opacity: float) -> str:
-    """A translucent version of a colour such as "#56b4e9"."""
-    red, green, blue = bytes.fromhex(colour[1:])
-    return f"rgba({red}, {green}, {blue}, {opacity:g})"

@@ -4,20 +4,17 @@ from abc import abstractmethod
 from typing import ClassVar
 
 from raftcore.trace.view import ClusterView
-from widgets.figures.canvas import CLEAR, FAINT, GREY, RED, Props, Span, plain
-from widgets.figures.panels import FIXED_AXIS, SHADE, Panel, PanelDrawing, PlotlyTrace, Room
+from widgets.figure_colours import CLEAR, GRID, INK, PAPER, RED, SHADE, SOFT
+from widgets.figures.canvas import Props, Span, plain
+from widgets.figures.panels import FIXED_AXIS, Panel, PanelDrawing, PlotlyTrace, Room
 from widgets.play.frame import Frame
 from widgets.view_data.shapes import OUTLINES, Box, Colour, Disc, Picture, Space, Text
 
-SOFT = "#7d8894"
-PAPER = "#fefefe"
-"""live_plot.css replaces GREY, SOFT and PAPER with the colours of the theme."""
-
 COLOURS = {
-    "ink": GREY,
+    "ink": INK,
     "soft": SOFT,
     "bad": RED,
-    "line": FAINT,
+    "line": GRID,
     "shade": SHADE,
     "paper": PAPER,
     "none": CLEAR,

@@ -17,17 +17,17 @@ from raftcore.recording import Recording
 from raftcore.trace.run import Run
 from raftcore.vocabulary.basic_types import Term
 from raftcore.vocabulary.public import public_function
+from widgets.figure_colours import CLEAR, FAINT, INK, RED, SOFT
 from widgets.figures.canvas import (
     BAR_LABEL,
     BARS,
-    CLEAR,
-    FAINT,
-    GREY,
     LEGEND,
-    RED,
     TIME_AXIS,
     Figure,
+    Props,
     canvas,
+    fitting_label,
+    label_ms,
     plain,
 )
 from widgets.figures.commit_index import (
@@ -37,8 +37,7 @@ from widgets.figures.commit_index import (
     server_traces,
     step_line,
 )
-from widgets.figures.panels import pale
-from widgets.palette import term_colour, term_tint
+from widgets.palette import ON_DEEP, SLATE, term_deep, term_line_colour, term_tint, translucent
 from widgets.size_limit import require_drawable
 from widgets.text.labels import commit_title
 from widgets.view_data.series import FULL_BANDS, OperationSpan, Step, TimelineSeries, series_of
@@ -46,8 +45,10 @@ from widgets.views.commit_plot.commit_lanes import commit_lanes, leader_lines
 from widgets.views.commit_plot.plot_labels import labels_px
 from widgets.views.timeline.drawing import (
     CLIENTS,
+    FAULTS,
     LANE,
     LOOKS,
+    STOP_MARKS,
     Bar,
     Point,
     draw,
@@ -57,21 +58,23 @@ from widgets.views.timeline.drawing import (
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}
 MARKERS = {
-    "answered": {"size": 4, "color": GREY},
+    "answered": {"size": 4, "color": SOFT},
     "failed": {"size": 7, "color": RED, "symbol": "square-open"},
     "given up": {"size": 7, "color": RED, "symbol": "diamond-open"},
-    "waiting": {"size": 7, "color": GREY, "symbol": "triangle-up-open"},
+    "waiting": {"size": 7, "color": SOFT, "symbol": "triangle-up-open"},
 }
 PANEL_PX = 120
 GAP_PX = 16
-STRETCH = 2.05
-"""How much taller the bars are than the lab's, whose 12 pixels are too few for plotly's text."""
+STRETCH = 2
+"""How much taller the lanes are than the lab's."""
 
-NARROW_SHARE = 0.2
-"""A bar shorter than this share of the run gets its shortest label."""
-
-CHARACTER_SHARE = 0.012
-"""The share of the run that a character of a label takes in a figure of the usual width."""
+NOTE = """Colour, number: term. Filled: leader. Outlined: candidate. Line: follower.
+Outage: nothing can be committed. Fault: of the network, a clock or a disk."""
+COLOURS = {"ink": INK, "soft": SOFT, "bad": RED, "alarm": RED, "slate": SLATE, "on deep": ON_DEEP}
+TERM_COLOURS = {"term": term_line_colour, "tint": term_tint, "deep": term_deep}
+SYMBOLS = {"cross": "x-thin", "pause": "hourglass"}
+"""Plotly's symbols for the glyphs that it does not know by their names."""
+STOP_NAMES = {"crashed": "down", "paused": "paused"}
 
 
 @public_function
@@ -110,15 +113,12 @@ def timeline(run: Run) -> Figure:
     panel_titles = [commit_title(series.has_commit_indexes).lower()]
     if operations:
         panel_titles.append("client's wait, ms")
-    height_px = STRETCH * (lanes_end + LANE) + len(panel_titles) * (GAP_PX + PANEL_PX)
     # The main y axis has the drawing's units, of STRETCH pixels each. It spans the panels too, so
     # that the bands of faults continue behind them.
-    axis_end = height_px / STRETCH
-    bars = [
-        replace(bar, height=axis_end) if bar.look == "fault" else with_overhang(bar, end_ms)
-        for bar in drawing.bars
-        if bar.top < lanes_end
-    ]
+    axis_top = -FAULTS if any(bar.look == "fault" for bar in drawing.bars) else 0
+    axis_end = lanes_end + LANE + len(panel_titles) * (GAP_PX + PANEL_PX) / STRETCH
+    height_px = STRETCH * (axis_end - axis_top)
+    bars = list(figure_bars((bar for bar in drawing.bars if bar.top < lanes_end), axis_end))
     figure = canvas(
         [
             bar_trace(bars, end_ms),
@@ -126,18 +126,19 @@ def timeline(run: Run) -> Figure:
             *commit_traces(series, end_ms, run.view.leader),
             *wait_traces(operations, end_ms),
             *outage_traces,
-            *fault_legend(bars),
+            label_trace(bars, end_ms),
+            *legend_entries(bars),
             # These come last, so that their number does not move the other traces in `data`.
             *leadership_traces(series, end_ms),
         ],
-        "",
-        height=height_px + 80,
-        margin={"t": 8, "r": labels_px(highest_commit(series)) + 8, "b": 72},
+        "Timeline",
+        NOTE,
+        margin={"r": labels_px(highest_commit(series)) + 8, "b": 72},
         showlegend=True,
         legend=LEGEND,
         xaxis={**TIME_AXIS, "nticks": 6, "range": [0, end_ms]},
         yaxis={
-            "range": [axis_end, 0],
+            "range": [axis_end, axis_top],
             "fixedrange": True,
             "showgrid": False,
             "tickvals": middles,
@@ -145,6 +146,7 @@ def timeline(run: Run) -> Figure:
         },
         **BARS,
     )
+    figure.layout.height = figure.layout.margin.t + height_px + figure.layout.margin.b
     for place, title in enumerate(panel_titles):
         bottom_px = (len(panel_titles) - 1 - place) * (GAP_PX + PANEL_PX)
         domain = [bottom_px / height_px, (bottom_px + PANEL_PX) / height_px]
@@ -156,58 +158,75 @@ def timeline(run: Run) -> Figure:
     return figure
 
 
-def with_overhang(bar: Bar, run_ms: float) -> Bar:
-    """Lengthen a bar to fit its label, since plotly writes only inside a bar.
+def figure_bars(bars: Iterable[Bar], axis_end: float) -> Iterator[Bar]:
+    """The lab's bars, with faults down to `axis_end`.
 
-    `overhang_ms` is how far the label may reach beyond the bar's end. None means no limit.
+    A figure does not know its width, so a fault's kind gets a row above the details.
     """
-    if bar.end_ms is None or bar.overhang_ms == 0:
-        return bar
-    limit_ms = run_ms if bar.overhang_ms is None else bar.end_ms + bar.overhang_ms
-    label = label_of(bar, limit_ms - bar.begin_ms > NARROW_SHARE * run_ms)
-    needed_ms = bar.begin_ms + (len(label) + 1) * CHARACTER_SHARE * run_ms
-    return replace(bar, end_ms=min(max(bar.end_ms, needed_ms), limit_ms), labels=(label,))
+    for bar in bars:
+        if bar.look == "fault":
+            yield replace(bar, height=axis_end)
+        elif bar.look == "fault label":
+            yield replace(bar, top=-FAULTS, labels=bar.labels[1:])
+            yield replace(bar, look="fault", height=0, top=FAULTS / 2, labels=bar.labels[:1])
+        else:
+            yield bar
 
 
 def bar_trace(bars: Sequence[Bar], end_ms: float) -> go.Bar:
     """All bars as one trace. A bar without an end lasts until `end_ms`."""
-    widths = np.array(
-        [(end_ms if bar.end_ms is None else bar.end_ms) - bar.begin_ms for bar in bars]
-    )
-    # Each look is a pair: the SVG attributes of the shape, and the colour of its text.
-    looks = [LOOKS[bar.look] for bar in bars]
-    # A label may outlast its fault, whose own bar has the tooltip.
-    hovers = ["skip" if bar.look == "fault label" else "text" for bar in bars]
+    fills = []
+    outlines = []
+    for bar in bars:
+        shape, _ = LOOKS[bar.look]
+        fills.append(colour(shape["fill"], bar.term, float(shape.get("fill-opacity", "1"))))
+        outlines.append(colour(shape.get("stroke", "none"), bar.term))
     return go.Bar(
         name="bars",
         orientation="h",
         base=np.array([bar.begin_ms for bar in bars]),
-        x=np.maximum(widths, end_ms / 2_000),  # even the shortest bar must be visible
+        # Even the shortest bar must be visible.
+        x=np.maximum([length_ms(bar, end_ms) for bar in bars], end_ms / 2_000),
         y=np.array([bar.top + bar.height / 2 for bar in bars]),
         width=np.array([bar.height for bar in bars]),
-        marker={
-            "color": [
-                colour(shape["fill"], bar.term, float(shape.get("fill-opacity", "1")))
-                for bar, (shape, _) in zip(bars, looks, strict=True)
-            ],
-            "line": {
-                "color": [
-                    colour(shape.get("stroke", "none"), bar.term)
-                    for bar, (shape, _) in zip(bars, looks, strict=True)
-                ],
-                "width": [1.5 if "stroke" in shape else 0.0 for shape, _ in looks],
-            },
-        },
-        text=[
-            plain(label_of(bar, width > NARROW_SHARE * end_ms))
-            for bar, width in zip(bars, widths, strict=True)
-        ],
-        textfont={
-            "color": [colour(ink, bar.term) for bar, (_, ink) in zip(bars, looks, strict=True)]
-        },
-        hovertext=[hover_text(bar.title) for bar in bars],
+        marker={"color": fills, "line": {"color": outlines, "width": 1}},
+        hoverinfo="text",
+        hovertext=[plain(bar.title) for bar in bars],
         showlegend=False,
-        **BAR_LABEL | {"hoverinfo": hovers},
+    )
+
+
+def length_ms(bar: Bar, end_ms: float) -> float:
+    return (end_ms if bar.end_ms is None else bar.end_ms) - bar.begin_ms
+
+
+def label_trace(bars: Sequence[Bar], end_ms: float) -> go.Bar:
+    """The labels, as the texts of invisible bars, which plotly hides where they do not fit.
+
+    These bars are taller than a lane, so that only their length decides, however low the figure is.
+    """
+    bars = [bar for bar in bars if bar.labels]
+    labels = []
+    lengths_ms = []
+    for bar in bars:
+        overhang_ms = inf if bar.overhang_ms is None else bar.overhang_ms
+        room_ms = min(length_ms(bar, end_ms) + overhang_ms, end_ms - bar.begin_ms)
+        indent = "  " if bar.look in STOP_MARKS else ""
+        label = fitting_label([indent + label for label in bar.labels], room_ms, end_ms)
+        labels.append(plain(label))
+        lengths_ms.append(min(max(length_ms(bar, end_ms), label_ms(label, end_ms)), room_ms))
+    return go.Bar(
+        name="labels",
+        orientation="h",
+        base=np.array([bar.begin_ms for bar in bars]),
+        x=np.array(lengths_ms),
+        y=np.array([bar.top + bar.height / 2 for bar in bars]),
+        width=3 * LANE,
+        marker={"color": CLEAR, "line": {"width": 0}},
+        text=labels,
+        textfont={"size": 11, "color": [colour(LOOKS[bar.look][1], bar.term) for bar in bars]},
+        showlegend=False,
+        **BAR_LABEL | {"hoverinfo": "skip"},
     )
 
 
@@ -216,12 +235,12 @@ def outage_trace(outages: pd.DataFrame, middle: float, end_ms: float) -> go.Bar:
     outages = outages.nlargest(FULL_BANDS, "duration_ms").sort_index()
     periods = map(period, outages["from_ms"], outages["to_ms"].fillna(inf))
     return go.Bar(
-        name="outage: nothing can be committed",
+        name="outage",
         orientation="h",
         base=outages["from_ms"].to_numpy(),
         x=np.maximum(outages["duration_ms"].to_numpy(), end_ms / 2_000),
         y=np.full(len(outages), middle),
-        width=LANE / 2,
+        width=LANE / 3,
         marker={"color": RED, "line": {"width": 0}},
         hoverinfo="text",
         hovertext=[
@@ -231,42 +250,44 @@ def outage_trace(outages: pd.DataFrame, middle: float, end_ms: float) -> go.Bar:
     )
 
 
-def fault_legend(bars: Sequence[Bar]) -> Iterator[go.Bar]:
-    """The legend's entry for the bands of faults, which share their trace with other bars."""
-    if any(bar.look == "fault" for bar in bars):
-        yield go.Bar(
-            name="network, clock or disk fault",
-            orientation="h",
-            x=[None],
-            marker={"color": pale(RED, 0.15)},
-        )
-
-
-def label_of(bar: Bar, is_wide: bool) -> str:
-    """The bar's longest label if it is wide, and otherwise its shortest."""
-    label = bar.labels[0 if is_wide else -1] if bar.labels else ""
-    return f"  {label}" if bar.look == "crashed" else label  # leave room for the cross
+def legend_entries(bars: Sequence[Bar]) -> Iterator[go.Bar | go.Scatter]:
+    """The legend's entries for shapes that share their trace with others."""
+    looks = {bar.look for bar in bars}
+    if "fault" in looks:
+        marker = {"color": translucent(RED, 15), "line": {"width": 0}}
+        yield go.Bar(name="fault", orientation="h", x=[None], marker=marker)
+    for bar_look, (look, glyph) in STOP_MARKS.items():
+        if bar_look in looks:
+            marker = point_marker(point_colour(look), SYMBOLS[glyph])
+            name = STOP_NAMES[bar_look]
+            yield go.Scatter(name=name, x=[None], mode="markers", marker=marker, showlegend=True)
 
 
 def point_trace(points: Iterable[Point]) -> go.Scatter:
-    """Crashes, snapshots and transfers."""
+    """Crashes, pauses, snapshots and transfers."""
     point_list = list(points)
-    colours = [RED if point.look == "failure" else GREY for point in point_list]
     return go.Scatter(
         name="points",
         showlegend=False,
         mode="markers",
         x=np.array([point.at_ms for point in point_list]),
         y=np.array([point.y for point in point_list]),
-        marker={
-            "size": 7,
-            "symbol": ["x-thin" if point.glyph == "cross" else point.glyph for point in point_list],
-            "color": colours,
-            "line": {"color": colours, "width": 1.5},
-        },
+        marker=point_marker(
+            [point_colour(point.look) for point in point_list],
+            [SYMBOLS.get(point.glyph, point.glyph) for point in point_list],
+        ),
         hoverinfo="text",
-        hovertext=[hover_text(point.title) for point in point_list],
+        hovertext=[plain(point.title) for point in point_list],
     )
+
+
+def point_colour(look: str) -> str:
+    return RED if look == "failure" else SOFT
+
+
+def point_marker(colours: str | list[str], symbols: str | list[str]) -> Props:
+    line = {"color": colours, "width": 1.5}
+    return {"size": 7, "symbol": symbols, "color": colours, "line": line}
 
 
 def highest_commit(series: TimelineSeries) -> int:
@@ -332,18 +353,13 @@ def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.S
             marker=MARKERS[name],
             cliponaxis=False,
             hoverinfo="text",
-            hovertext=[hover_text(operation_title(operation)) for operation in group],
+            hovertext=[plain(operation_title(operation)) for operation in group],
         )
-
-
-def hover_text(title: str) -> str:
-    return plain(title)
 
 
 def colour(name: str, term: Term, opacity: float = 1.0) -> str:
     """Convert a colour name from LOOKS to a colour for both light and dark backgrounds."""
-    if name == "tint":
-        return term_tint(term)
-    fill = term_colour(term)
-    value = {"none": CLEAR, "term": fill, "bad": RED}.get(name, GREY)
-    return value if opacity == 1 or value == CLEAR else pale(value, opacity)
+    if name == "none":
+        return CLEAR
+    value = TERM_COLOURS[name](term) if name in TERM_COLOURS else COLOURS[name]
+    return value if opacity == 1 else translucent(value, round(100 * opacity))

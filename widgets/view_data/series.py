@@ -114,14 +114,14 @@ class FaultBand(Struct, frozen=True, gc=False):
     """A period with the same faults. Its end is infinite while they last.
 
     Attributes:
-        summary: A word or two, for where `label` does not fit. It names no server.
+        summaries: Ever shorter texts, for where `label` does not fit. They name no server.
         server_faults: The same faults, for each server that has them.
     """
 
     begin_ms: float
     end_ms: float
     label: str
-    summary: str
+    summaries: tuple[str, ...]
     server_faults: frozenset[ServerFault]
 
 
@@ -296,18 +296,15 @@ class FaultSeries:
         groups = connected_groups(
             self._servers, {link for link, faults in links.items() if CUT in faults}
         )
-        other_faults = self._server_texts() | dict.fromkeys(link_texts(links, groups), "link fault")
-        label = _joined([*partition_texts(groups), *other_faults])
+        texts = [*partition_texts(groups), *self._server_texts(), *link_texts(links, groups)]
+        label = _joined(texts)
         faults = frozenset(server_faults(self._tracker, groups))
         if self._open and (self._open.label, self._open.server_faults) == (label, faults):
             return
         if self._open and at_ms > self._open.begin_ms:
             self._ended.append(replace(self._open, end_ms=at_ms))
-        summaries = list(other_faults.values())
-        if len(groups) > 1:
-            summaries.append("partition")
-        summary = summaries[0] if len(summaries) == 1 else f"{len(summaries)} faults"
-        self._open = FaultBand(at_ms, inf, label, summary, faults) if label else None
+        summaries = _summaries(faults, len(texts))
+        self._open = FaultBand(at_ms, inf, label, summaries, faults) if label else None
         forget_before(at_ms - self._retention.window_ms, self._ended)
 
     def _link_faults(self) -> dict[Direction, list[str]]:
@@ -320,17 +317,24 @@ class FaultSeries:
             for direction, link in links.items()
         }
 
-    def _server_texts(self) -> dict[str, str]:
-        """The label and the summary of each faulty clock and disk."""
-        texts = {}
+    def _server_texts(self) -> Iterator[str]:
+        """The label of each faulty clock and disk."""
         # A key begins with the faulty part and its server. The value's first element is the fault.
         for (part, server, *_), (fault, *_) in self._tracker.active.items():
             if part == "clock":
-                texts[f"{server} clock {fault.setting:g}×"] = "clock fault"
+                yield f"{server} clock {fault.setting:g}×"
             elif part == "disk":
                 words = disk_fault_texts(fault.setting, self._tracker.config.sync_ms)
-                texts[f"{server} disk {', '.join(words)}"] = "disk fault"
-        return texts
+                yield f"{server} disk {', '.join(words)}"
+
+
+def _summaries(faults: Iterable[ServerFault], count: int) -> tuple[str, ...]:
+    """The kinds of `count` simultaneous faults, named as in the commit plot; then their number."""
+    names = {"partition" if fault.kind == "cut" else fault.labels[-1] for fault in faults}
+    kinds = sorted(name for name in names if f"{name}s" not in names)  # The plural covers both.
+    if len(kinds) == 1:
+        return (kinds[0],)
+    return _joined(kinds), f"{max(count, len(kinds))} faults"
 
 
 def _joined(parts: list[str]) -> str:
@@ -379,11 +383,11 @@ def partition_texts(groups: list[list[ServerId]]) -> list[str]:
     """The labels of a partition into these groups; none for a single group.
 
     >>> partition_texts([["S1", "S2"], ["S3", "S4"]]), partition_texts([["S1"], ["S2", "S3"]])
-    (['partition S1 S2 | S3 S4'], ['S1 isolated'])
+    (['partition S1 S2 | S3 S4'], ['S1 cut off'])
     """
     isolated_servers = [group[0] for group in groups if len(group) == 1]
     if len(isolated_servers) == len(groups) - 1:
-        return [f"{server} isolated" for server in isolated_servers]
+        return [f"{server} cut off" for server in isolated_servers]
     return ["partition " + " | ".join(map(" ".join, groups))] if len(groups) > 1 else []
 
 

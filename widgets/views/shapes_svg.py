@@ -2,28 +2,25 @@
 
 from html import escape
 
-from widgets.view_data.shapes import MARGIN_PX, OUTLINES, Box, Colour, Disc, Picture, Text
-from widgets.views.svg import BAD, INK, LINE, PANEL, SOFT, attributes, box, circle, picture, text
+from widgets.view_data.shapes import OUTLINES, Box, Colour, Disc, Picture, Text
+from widgets.views.svg import BAD, INK, LINE, PANEL, SHADE, SOFT, attributes, box, card, circle
 
 TEXT_PX = 11
-TITLE_PX = 18
 COLOURS = {
     "ink": INK,
     "soft": SOFT,
     "bad": BAD,
     "line": LINE,
-    "shade": "#77838f29",
+    "shade": SHADE,
     "paper": PANEL,
     "none": "none",
 }
 
 
 def shapes_svg(drawing: Picture) -> str:
-    """The picture below its title."""
-    title = text(MARGIN_PX, 14, drawing.title, bold=True, anchor="start")
+    """The picture as a card with its title."""
     shapes = [*map(_box, drawing.boxes), *map(_disc, drawing.discs), *map(_text, drawing.texts)]
-    content = f'<g transform="translate(0,{TITLE_PX})">{"".join(shapes)}</g>'
-    return picture(drawing.width, TITLE_PX + drawing.height + 4, title, content)
+    return card(drawing.title, drawing.width, drawing.height + 4, *shapes)
 
 
 def _colour(colour: Colour) -> str:
@@ -37,7 +34,7 @@ def _box(shape: Box) -> str:
         paint |= {"stroke": _colour(outline.colour), "stroke_width": outline.width_px}
         if outline.is_dashed:
             paint["stroke_dasharray"] = "3 2"
-    return box(shape.left, shape.top, shape.width, shape.height, rx=2, **paint)
+    return box(shape.left, shape.top, shape.width, shape.height, rx=3, **paint)
 
 
 def _disc(shape: Disc) -> str:

@@ -28,7 +28,7 @@ from widgets.figures import (
 )
 from widgets.figures.kv_store import Stores
 from widgets.figures.panels import PanelFigure
-from widgets.palette import term_tint
+from widgets.palette import term_deep
 from widgets.play.frame import Frame
 from widgets.view_data.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 
@@ -148,7 +148,7 @@ def test_the_timeline_has_a_bar_for_each_leadership():
     elected = [event for event in of(RoleChanged) if event.role is Role.LEADER]
     assert len(elected) >= 3
     for event in elected:
-        assert drawn[event.at_ms, term_tint(event.term)].startswith(
+        assert drawn[event.at_ms, term_deep(event.term)].startswith(
             f"{event.server} leader · term {event.term}"
         )
 
@@ -181,12 +181,11 @@ def test_the_label_of_a_repaired_fault_takes_only_the_room_it_needs_and_has_no_t
     cluster.run_for(100)
     cluster.heal()
     cluster.run_for(10_000)
-    bars = trace(timeline(cluster), "bars")
-    band, label = (place for place, text in enumerate(bars.hovertext) if text == bars.hovertext[0])
-    assert (bars.x[band], bars.hoverinfo[band]) == (100, "text")
-    assert bars.text[label]
-    assert 100 < bars.x[label] < 5_000
-    assert bars.hoverinfo[label] == "skip"
+    figure = timeline(cluster)
+    bars, labels = trace(figure, "bars"), trace(figure, "labels")
+    assert (bars.x[0], bars.hoverinfo) == (100, "text")
+    assert (labels.text[:2], labels.hoverinfo) == (("partition", "S1 cut off"), "skip")
+    assert 100 < labels.x[0] < 5_000
 
 
 def test_the_band_of_a_fault_continues_behind_the_panels_of_the_timeline():
@@ -196,7 +195,7 @@ def test_the_band_of_a_fault_continues_behind_the_panels_of_the_timeline():
     figure = timeline(cluster)
     bars = trace(figure, "bars")
     bottom, _ = figure.layout.yaxis.range
-    assert bars.hovertext[0] == Mentions("S1 isolated")
+    assert bars.hovertext[0] == Mentions("S1 cut off")
     assert bars.y[0] + bars.width[0] / 2 >= bottom
 
 
@@ -221,7 +220,8 @@ def test_the_timeline_marks_each_outage_and_explains_its_bands():
         (bars,) = (drawn for drawn in legend if "outage" in drawn.name)
         assert list(bars.base) == list(outages["from_ms"])
         assert list(bars.x) == list(outages["duration_ms"])
-        assert any("network" in drawn.name for drawn in legend)
+        assert "fault" in [drawn.name for drawn in legend]
+        assert timeline(run).layout.title.subtitle.text == Mentions("committed … network")
 
 
 @pytest.mark.parametrize("seed", range(3))
@@ -242,12 +242,10 @@ def test_the_timeline_marks_crashes_and_names_faults():
     figure = timeline(recorded())
     points = trace(figure, "points")
     crashes = [
-        at_ms
-        for at_ms, text in zip(points.x, points.hovertext, strict=True)
-        if " crashed<br>" in text
+        at_ms for at_ms, text in zip(points.x, points.hovertext, strict=True) if " down<br>" in text
     ]
     assert crashes == [event.at_ms for event in of(Crashed)]
-    assert "partition S1 S2 S3 | S4 S5" in list(trace(figure, "bars").text)
+    assert "partition S1 S2 S3 | S4 S5" in trace(figure, "labels").text
 
 
 def test_the_timeline_shows_each_answer_at_the_height_of_its_wait():

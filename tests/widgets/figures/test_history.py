@@ -10,8 +10,8 @@ from hypothesis import strategies as st
 from raftcore import PRODUCTION, Cluster, Config
 from raftcore.checks.linearizability import history
 from raftcore.vocabulary.errors import ConfigError
+from widgets.figure_colours import CLEAR, RED
 from widgets.figures.background import background_of
-from widgets.figures.canvas import CLEAR, RED
 from widgets.figures.history import PALE_OPACITY, history_figure, moments
 
 
@@ -76,7 +76,7 @@ def test_leaders_and_faults_share_the_time_axis() -> None:
         f"{second[0].leader} · term 2",
     ]
     assert list(drawn["fault labels"].text) == [background.faults[0].label]
-    assert background.faults[0].label == f"{first[0].leader} isolated"
+    assert background.faults[0].label == f"{first[0].leader} cut off"
     assert drawn["faults"].base[0] == background.faults[0].begin_ms
 
 

@@ -133,8 +133,8 @@ def test_a_partition_lasts_until_the_next_one_or_until_healed():
     assert faults_of(
         lambda it: it.partition({"S1", "S2"}, {"S3"}), lambda it: it.partition({"S1"}), Cluster.heal
     ) == [
-        FaultBand(100.0, 200.0, "S3 isolated", "partition", ANY),
-        FaultBand(200.0, 300.0, "S1 isolated", "partition", ANY),
+        FaultBand(100.0, 200.0, "S3 cut off", ("partition",), ANY),
+        FaultBand(200.0, 300.0, "S1 cut off", ("partition",), ANY),
     ]
 
 
@@ -144,8 +144,8 @@ def test_a_partition_has_a_name_however_its_links_were_cut():
         Cluster.heal,
         lambda it: it.isolate("S1"),
     ) == [
-        FaultBand(100.0, 200.0, "S1 isolated", "partition", ANY),
-        FaultBand(300.0, inf, "S1 isolated", "partition", ANY),
+        FaultBand(100.0, 200.0, "S1 cut off", ("partition",), ANY),
+        FaultBand(300.0, inf, "S1 cut off", ("partition",), ANY),
     ]
 
 
@@ -163,8 +163,8 @@ def test_faults_that_overlap_share_a_band():
         lambda it: it.set_clock_rate("S2", 2),
     ]
     assert [fault.label for fault in faults_of(*happenings)] == [
-        "S1 isolated",
-        "S1 isolated · S2 → S3 cut",
+        "S1 cut off",
+        "S1 cut off · S2 → S3 cut",
         "partition S1 | S2 | S3",
         "partition S1 | S2 | S3 · S1 → S3 30 % lost",
         "partition S1 | S2 | S3 · S1 → S3 30 % lost · S2 → S1 50–80 ms",
@@ -176,14 +176,14 @@ def test_faults_that_overlap_share_a_band():
 def test_a_name_holds_only_while_all_its_links_are_cut(act):
     broken, whole = (lambda it: it.mend("S1", "S2")), (lambda it: it.mend("S1", "S3"))
     assert faults_of(act, broken, whole)[1:] == [
-        FaultBand(200.0, 300.0, "S1 ↔ S3 cut", "link fault", ANY)
+        FaultBand(200.0, 300.0, "S1 ↔ S3 cut", ("cut link",), ANY)
     ]
 
 
 def test_a_link_that_is_restored_ends_its_fault():
     assert faults_of(
         lambda it: it.set_link("S1", "S2", up=False), lambda it: it.set_link("S1", "S2", up=True)
-    ) == [FaultBand(100.0, 200.0, "S1 → S2 cut", "link fault", ANY)]
+    ) == [FaultBand(100.0, 200.0, "S1 → S2 cut", ("cut link",), ANY)]
 
 
 def test_a_link_with_the_configured_delay_is_no_fault():

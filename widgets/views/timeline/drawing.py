@@ -20,7 +20,6 @@ from widgets.text.commands import configuration_label
 from widgets.text.labels import role_name
 from widgets.view_data.memberships import Membership, TimelineMarker
 from widgets.view_data.series import (
-    Band,
     Condition,
     OperationSpan,
     ServerSeries,
@@ -41,19 +40,16 @@ Attributes: TypeAlias = dict[str, str]
 
 LOOKS: dict[str, tuple[Attributes, str]] = {
     "follower": ({"fill": "term"}, "soft"),
-    "candidate": ({"fill": "none", "stroke": "term"}, "ink"),
-    "leader": ({"fill": "tint", "stroke": "term"}, "ink"),
-    "paused": ({"fill": "none", "stroke": "soft"}, "soft"),
-    "crashed": ({"fill": "soft", "fill-opacity": "0.2"}, "soft"),
-    "fault": ({"fill": "bad", "fill-opacity": "0.07"}, "bad"),
-    "fault label": ({"fill": "none"}, "bad"),
-    "voters": (
-        {"fill": "soft", "fill-opacity": "0.2", "stroke": "soft", "stroke-opacity": "0.4"},
-        "ink",
-    ),
-    "joint": ({"fill": "none", "stroke": "soft", "stroke-width": "1.5"}, "ink"),
+    "candidate": ({"fill": "tint", "stroke": "term"}, "ink"),
+    "leader": ({"fill": "deep"}, "on deep"),
+    "paused": ({"fill": "slate", "fill-opacity": "0.1", "stroke": "soft"}, "ink"),
+    "crashed": ({"fill": "slate", "fill-opacity": "0.36"}, "ink"),
+    "fault": ({"fill": "bad", "fill-opacity": "0.05"}, "alarm"),
+    "fault label": ({"fill": "bad", "fill-opacity": "0.1"}, "alarm"),
+    "voters": ({"fill": "slate", "fill-opacity": "0.18"}, "ink"),
+    "joint": ({"fill": "none", "stroke": "soft"}, "ink"),
     "operation": ({"fill": "soft"}, "soft"),
-    "forgotten": ({"fill": "soft", "fill-opacity": "0.1"}, "soft"),
+    "forgotten": ({"fill": "slate", "fill-opacity": "0.1"}, "soft"),
     "violation": ({"fill": "bad"}, "bad"),
     "mark": ({"fill": "soft"}, "soft"),
     "ring": ({"fill": "none", "stroke": "soft", "stroke-width": "1.5"}, "soft"),
@@ -61,12 +57,14 @@ LOOKS: dict[str, tuple[Attributes, str]] = {
 }
 """The SVG attributes of a shape and its text's colour.
 
-Colours are names: "term" is that of the shape's term, and "tint" its pale version.
+Colours are names: "term" is that of the shape's term, and "tint" and "deep" are its pale and its
+deep version.
 """
 
 GLYPHS = {
     "disc": "M-2.5 0a2.5 2.5 0 1 0 5 0a2.5 2.5 0 1 0-5 0",
     "cross": "M-3.5-3.5 3.5 3.5M-3.5 3.5 3.5-3.5",
+    "pause": "M-1.5-3.5v7M1.5-3.5v7",
     "diamond": "M0-3.5 3.5 0 0 3.5-3.5 0z",
     "square": "M-2.5-2.5h5v5h-5z",
     "triangle-down": "M-3.5-3h7l-3.5 6z",
@@ -77,9 +75,16 @@ BROWSER_COLOURS = {
     "ink": "var(--rl-ink)",
     "soft": "var(--rl-soft)",
     "bad": "var(--rl-bad)",
-    "term": "var(--term)",
+    "alarm": "var(--rl-alarm)",
+    "slate": "var(--rl-slate)",
+    "term": "var(--term-mark)",
+    "deep": "var(--term-deep)",
+    "on deep": "var(--rl-on-deep)",
     "tint": "var(--term-tint)",
 }
+
+STOP_MARKS = {"crashed": ("failure", "cross"), "paused": ("ring", "pause")}
+"""The look and the glyph that mark the beginning of a bar with this look, however short it is."""
 
 OUTCOMES = {True: ("mark", "disc"), False: ("failure", "square"), None: ("failure", "diamond")}
 """The look and the glyph of an operation that succeeded, failed, or has an unknown outcome."""
@@ -145,10 +150,9 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
     bars = list(fault_bars(series, height))
     points: list[Point] = []
     for name, server in series.servers.items():
-        bars += [
-            role_bar(name, band, y_by_server[name], series.reports_roles) for band in server.bands
-        ]
-        points += [crash_point(name, band, y_by_server[name]) for band in crashes(server)]
+        server_bars = list(role_bars(name, server, y_by_server[name], series.reports_roles))
+        bars += server_bars
+        points += [stop_point(bar) for bar in server_bars if bar.look in STOP_MARKS]
         points += [wipe_point(name, at_ms, y_by_server[name]) for at_ms in server.wipes_ms]
     bars += [voter_bar(band, voters_top + 1) for band in configurations]
     points += [marker_point(marker, y_by_server[marker.server]) for marker in series.markers]
@@ -203,7 +207,7 @@ def fault_bars(series: TimelineSeries, height: float) -> Iterator[Bar]:
     for fault, label_end_ms in zip(faults, label_ends, strict=False):
         title = f"{fault.label}\n{period(fault.begin_ms, fault.end_ms)}"
         yield Bar("fault", fault.begin_ms, finite_end(fault.end_ms), 0, height, title)
-        labels = fault.label, fault.summary
+        labels = fault.label, *fault.summaries
         begin_ms = max(fault.begin_ms, series.since_ms)
         if fault.end_ms > begin_ms:
             end_ms = finite_end(fault.end_ms)
@@ -217,46 +221,35 @@ def violation_bar(violation: Violation, height: float) -> Bar:
     return Bar("violation", violation.at_ms, violation.at_ms, FAULTS, height - FAULTS, title)
 
 
-def role_bar(server: ServerId, band: Band, middle: float, reports_roles: bool) -> Bar:
-    """The bar of a server's role. Colour shows the term; height and fill show the role."""
-    role = role_name(band.role, reports_roles)
-    state = "crashed" if band.condition is Condition.CRASHED else f"{role} · term {band.term}"
-    look = band.role.value
-    height = LANE - 2.0
-    labels: tuple[str, ...] = (state, f"term {band.term}", str(band.term))
-    if band.condition is not Condition.RUNNING:
-        look = band.condition.value
-        labels = (band.condition.value,)
-        if band.condition is Condition.PAUSED:
-            state += " · paused"
-    elif band.role is Role.FOLLOWER:
-        height = 2.0
-        labels = ()
-    title = f"{server} {state}\n{period(band.begin_ms, band.end_ms)}"
-    return Bar(
-        look,
-        band.begin_ms,
-        finite_end(band.end_ms),
-        middle - height / 2,
-        height,
-        title,
-        labels,
-        band.term,
-    )
+def role_bars(
+    name: ServerId, server: ServerSeries, middle: float, reports_roles: bool
+) -> Iterator[Bar]:
+    """The bars of a server's states. Colour shows the term; height and fill show the role."""
+    halts_ms = {stop.from_ms for stop in server.stops if stop.kind == "halt"}
+    for band in server.bands:
+        state = f"{role_name(band.role, reports_roles)} · term {band.term}"
+        look = band.role.value if band.condition is Condition.RUNNING else band.condition.value
+        height = LANE - 2.0
+        # The colours of terms repeat, so the narrowest bars have a bare number, as in a log.
+        labels: tuple[str, ...] = (state, f"term {band.term}", str(band.term))
+        if band.condition is Condition.CRASHED:
+            state = "halted" if band.begin_ms in halts_ms else "down"
+            labels = (state,)
+        elif band.condition is Condition.PAUSED:
+            state = f"paused · {state}"
+            labels = (state, "paused")
+        elif band.role is Role.FOLLOWER:
+            height = 1.5
+            labels = ()
+        title = f"{name} {state}\n{period(band.begin_ms, band.end_ms)}"
+        end_ms = finite_end(band.end_ms)
+        top = middle - height / 2
+        yield Bar(look, band.begin_ms, end_ms, top, height, title, labels, band.term)
 
 
-def crashes(server: ServerSeries) -> Iterator[Band]:
-    return (band for band in server.bands if band.condition is Condition.CRASHED)
-
-
-def crash_point(server: ServerId, band: Band, middle: float) -> Point:
-    return Point(
-        "failure",
-        "cross",
-        band.begin_ms,
-        middle,
-        f"{server} crashed\n{period(band.begin_ms, band.end_ms)}",
-    )
+def stop_point(bar: Bar) -> Point:
+    look, glyph = STOP_MARKS[bar.look]
+    return Point(look, glyph, bar.begin_ms, bar.top + bar.height / 2, bar.title)
 
 
 def wipe_point(server: ServerId, at_ms: float, middle: float) -> Point:

@@ -34,8 +34,9 @@ const LETTER_PX = 6.8;
 function drawBar(time, drawing, { unit, stretch }, endX, bar) {
   const [look, begin, end, top, height, title, labels, term, overhang] = bar;
   // Clip the bar just outside the window, so that its rounded corners are hidden there.
-  const left = Math.max(time.x(begin), -2);
-  const right = end === null ? time.width + 2 : Math.min(time.x(end), time.width + 2);
+  const radius = 3 * unit;
+  const left = Math.max(time.x(begin), -radius);
+  const right = Math.min(end === null ? Infinity : time.x(end), time.width + radius);
   if (right < 0 || left > time.width) return [];
   const [shape, ink] = drawing.looks[look];
   const width = Math.max(right - left, 1);
@@ -46,10 +47,10 @@ function drawBar(time, drawing, { unit, stretch }, endX, bar) {
     y: top * stretch,
     width,
     height: height * stretch,
-    rx: 2,
+    rx: radius,
     "data-title": title,
   });
-  const x = Math.max(left, 0) + 6 * unit; // This leaves room for the mark of a crash.
+  const x = Math.max(left, 0) + 6 * unit; // This leaves room for the mark of a crash or a pause.
   const maxLabelX = end === null || overhang === null ? Infinity : time.x(end + overhang);
   const limit = Math.min(maxLabelX, time.width + 2, endX);
   const label = labels.find((text) => x + (text.length * LETTER_PX + 4) * unit < limit);

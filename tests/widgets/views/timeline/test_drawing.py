@@ -56,11 +56,11 @@ def test_a_paused_and_a_crashed_server_say_so():
     paused = bars_of(drawn(*ELECTION, Paused(300.0, "S1")), "S1")[-1]
     assert (paused.look, paused.labels, paused.title) == (
         "paused",
-        ("paused",),
-        "S1 leader · term 1 · paused\nsince 300 ms",
+        ("paused · leader · term 1", "paused"),
+        "S1 paused · leader · term 1\nsince 300 ms",
     )
     crashed = drawn(*ELECTION, Crashed(300.0, "S1"))
-    assert bars_of(crashed, "S1")[-1].labels == ("crashed",)
+    assert bars_of(crashed, "S1")[-1].labels == ("down",)
     assert [(point.glyph, point.at_ms) for point in crashed.points] == [("cross", 300.0)]
 
 

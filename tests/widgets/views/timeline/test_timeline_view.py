@@ -37,7 +37,7 @@ def test_shapes_are_sent_when_something_changed_and_the_moment_with_each_frame()
 
     cluster.crash("S1")
     timeline.show(frame_of(cluster, 3))
-    assert any("crashed" in bar[5] for bar in timeline.drawing["bars"])
+    assert any(" down" in bar[5] for bar in timeline.drawing["bars"])
 
 
 def test_while_time_passes_shapes_are_sent_with_some_frames_only():

@@ -58,8 +58,8 @@ PAINTS = {
     "link": LINK_PAINT,
     "fault": LINK_PAINT,
     "cut": Paint(CLEAR, RED, RED),
-    "paused": Paint(GRID, MID, INK),
-    "down": Paint(FAINT, FAINT, INK),
+    "paused": Paint(SHADE, MID, INK),
+    "down": Paint(GRID, FAINT, INK),
 }
 
 

@@ -43,7 +43,7 @@ LOOKS: dict[str, tuple[Attributes, str]] = {
     "candidate": ({"fill": "tint", "stroke": "term"}, "ink"),
     "leader": ({"fill": "deep"}, "on deep"),
     "paused": ({"fill": "slate", "fill-opacity": "0.1", "stroke": "soft"}, "ink"),
-    "crashed": ({"fill": "slate", "fill-opacity": "0.36"}, "ink"),
+    "crashed": ({"fill": "slate", "fill-opacity": "0.24"}, "ink"),
     "fault": ({"fill": "bad", "fill-opacity": "0.05"}, "alarm"),
     "fault label": ({"fill": "bad", "fill-opacity": "0.1"}, "alarm"),
     "voters": ({"fill": "slate", "fill-opacity": "0.18"}, "ink"),

@@ -25,7 +25,13 @@ from widgets.views.stores.kv_table import KvTable
 
 VIEW_NAMES = ("ring", "plot", "logs", "stores")
 
-OTHER_NAMES = {"cluster": "ring", "commit": "plot", "log": "logs", "kv": "stores", "store": "stores"}
+OTHER_NAMES = {
+    "cluster": "ring",
+    "commit": "plot",
+    "log": "logs",
+    "kv": "stores",
+    "store": "stores",
+}
 """Words in what a user may write instead, such as a card's title, with the view that is meant."""
 
 STORE_PROPERTIES = (StateMachineSafety.name, DeterministicCommands.name)
@@ -113,8 +119,7 @@ class LabGrid(FrameObserver):
     def show(self, frame: Frame) -> None:
         """Show the selected run, and the compared one to the right of it."""
         is_comparing = frame.lab.compared_run is not None
-        has_few_logs = not is_comparing and len(frame.view.servers) <= FEW_SERVERS
-        self._toggle_class("rl-lab-few-logs", has_few_logs)
+        self._toggle_class("rl-lab-few-logs", len(frame.view.servers) <= FEW_SERVERS)
         self._toggle_class("rl-about-stores", _is_about_stores(frame.check_report))
         shows_comparison = self._compared_box in self.box.children
         if is_comparing == shows_comparison:

@@ -26,7 +26,9 @@ class Replay(Lab):
         ConfigError: The run is not a cluster or a recording, or the views are invalid.
     """
 
-    def __init__(self, run: Run, *, views: Iterable[str] | None = None, layout: LayoutLike = None) -> None:
+    def __init__(
+        self, run: Run, *, views: Iterable[str] | None = None, layout: LayoutLike = None
+    ) -> None:
         if not all(hasattr(run, attribute) for attribute in ("trace", "scenario", "now_ms")):
             raise ConfigError(
                 f"{short_repr(run)} can't be replayed; give a recording or a cluster: "

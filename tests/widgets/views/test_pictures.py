@@ -1,5 +1,6 @@
 """The pictures of logs and stores agree with the run, are legible, and are painted whole."""
 
+from collections import Counter
 from collections.abc import Iterator
 from functools import cache
 from html import unescape
@@ -159,10 +160,15 @@ def check_list(layout: LogPictureLayout, view: ClusterView) -> None:
     # An index that all servers have compacted has no command to list.
     held = [it for it in layout.indexes if any(holds(s.log, it) for s in view.servers.values())]
     assert bool(listed) == (bool(held) and not layout.has_commands)
+    # Only the entries that must be listed may cut the beginning of a command.
+    counts = Counter(line.index for line in log_lines(view, held))
+    has_unusual = any(it.fate or it.is_retry or counts[it.index] > 1 for it in layout.listed_lines)
     for line in layout.listed_lines:
         command = view.servers[line.holders[0]].log[line.index].command
         if isinstance(command, Set):
-            assert f"{line.index}term{line.entry.term}SET{command.key}{command.value[:20]}" in text
+            start = f"{line.index}term{line.entry.term}SET{command.key}{command.value[:20]}"
+            cuts = [f"{start[:length]}…" for length in range(start.index("SET"), len(start))]
+            assert start in text or (has_unusual and any(cut in text for cut in cuts))
     has_all_commands = layout.has_commands or layout.listed_lines == with_retries(
         log_lines(view, held)
     )

@@ -89,12 +89,12 @@ function movesCells(columns, previous) {
  * Whether keys would take the room of an index at which logs diverge, or of a row's warning.
  * @param {LogLayout} layout @param {Column[]} columns @param {TermView} view
  */
-function hidesDivergence({ state, text }, columns, view) {
+function hidesDivergence({ state, text, rowWidth }, columns, view) {
   const countShown = (/** @type {Column[]} */ candidates) => {
     const conflicts = candidates.filter(({ index }) => state.first_conflicts.includes(index));
     const warnings = state.servers.filter(({ last, loss_note }) => {
       const usedWidth = totalWidth(candidates.filter(({ index }) => index <= last));
-      return loss_note && text.measure(loss_note) + BLOCK_PADDING_PX <= view.room - usedWidth;
+      return loss_note && text.measure(loss_note) + BLOCK_PADDING_PX <= rowWidth - usedWidth;
     });
     return conflicts.length + warnings.length;
   };

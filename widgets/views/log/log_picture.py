@@ -90,6 +90,9 @@ BAR_PX = 3
 DOT_RADIUS_PX = 2.5
 STAR_PX = 11
 NARROWEST_CELL_EM = 1.8
+ROOMY_CELL_EM = 2.8
+AFTER_LOGS_EM = 11
+"""Cells are roomy only if they leave this much for the band's last label and the rows' notes."""
 CORNER_SCALE = 0.85
 """The size of the term in a cell's corner, relative to other text."""
 FAINT_PERCENT = 9
@@ -158,9 +161,12 @@ class LogPictureLayout:
         self._right = space.width_px - MARGIN_PX
         self._shrunk_indexes: set[Index] = set()
         """The columns that show only terms, to leave room for the commands of the others."""
+        self._is_roomy = False
+        """Whether each cell has its command on one line, beside a tab with its term."""
         self._choose_columns()
         self._hovers = [_hover(line) for line in self._lines]
-        self._row_px = round(2.35 * space.text_px) if self.has_commands else space.line_px + 1
+        is_tall = self.has_commands or self._is_roomy
+        self._row_px = round(2.35 * space.text_px) if is_tall else space.line_px + 1
         self.command_list = PictureList([], space, VALUE_LINES)
         self.picture = self._draw()
 
@@ -197,6 +203,10 @@ class LogPictureLayout:
         self.has_commands = bool(widths) and left + sum(widths) <= right
         if not self.has_commands:
             widths = [cell_px] * len(self.indexes)
+        roomy_widths = self._roomy_widths() if self.has_commands or not self._listable_lines else []
+        if roomy_widths and left + sum(roomy_widths) + AFTER_LOGS_EM * self._space.text_px <= right:
+            self._is_roomy = True
+            widths = roomy_widths
         self._edges = list(accumulate(widths, initial=left))
 
     def _cell_width(self) -> float:
@@ -246,6 +256,16 @@ class LogPictureLayout:
             needed_px = ceil(text_px + 2 * PADDING_PX + BAR_PX)
             widths[line.index] = max(widths[line.index], needed_px)
         return list(widths.values()) if has_text else []
+
+    def _roomy_widths(self) -> list[float]:
+        """The width that each column needs for its commands on one line."""
+        space = self._space
+        widths = dict.fromkeys(self.indexes, ROOMY_CELL_EM * space.text_px)
+        for line in self._lines:
+            start, end = ("", "") if self._is_blank(line.entry) else cell_text(line.entry.command)
+            text_px = space.measure(_term_text(line.entry) + start, end)
+            widths[line.index] = max(widths[line.index], ceil(text_px + 3 * GAP_PX + BAR_PX))
+        return list(widths.values())
 
     def _is_blank(self, entry: Entry) -> bool:
         """Whether only the term is shown, as in the paper's figures."""
@@ -312,7 +332,7 @@ class LogPictureLayout:
             fill = "shade" if span["is_committed"] else "none"
             yield Box(left, top, right - left, space.line_px - 3, fill, hover=span["wordings"][0])
             if not span["is_committed"]:
-                yield Box(left, top + space.line_px - 4, right - left, 1, "soft")
+                yield Box(left, top + space.line_px - 4, right - left, 1, "line")
                 if span is self._band["spans"][-1]:
                     right = self._right
             if label := self._first_fitting_label([*span["wordings"], ""], right - left - 2):
@@ -365,7 +385,10 @@ class LogPictureLayout:
         if self._source in DASH_LEGENDS:
             parts.append(DASH_LEGENDS[self._source])
         if self._source is LogSource.REPORTED:
-            parts += [DOT_LEGEND, UNSYNCED_LEGEND]
+            # No line may end between a mark and its meaning.
+            parts += [
+                it.replace(" ", "\N{NO-BREAK SPACE}", 1) for it in (DOT_LEGEND, UNSYNCED_LEGEND)
+            ]
         parts += [legend for outline, legend in OUTLINE_LEGENDS.items() if outline in outlines]
         if any(lacks_majority(self._view, leader) for leader in self._view.leaders):
             parts.append(HOLLOW_LEGEND)
@@ -448,7 +471,8 @@ class LogPictureLayout:
     def _snapshot_shapes(self, server: ServerView, top: float, width: float) -> Iterator[Shape]:
         index = server.log.base_index
         hover = f"{server.id}'s snapshot replaces the entries up to index {index:,}"
-        yield Box(self._left + 1, top + 1, width - 2, self._row_px - 2, "line", hover=hover)
+        fill = term_tint(server.log.base_term)
+        yield Box(self._left + 1, top + 1, width - 2, self._row_px - 2, fill, hover=hover)
         end = SNAPSHOT_END.format(index=f"{index:,}")
         labels = [f"{SNAPSHOT} {end}", end, str(index), "…"]
         label = self._first_fitting_label(labels, width - 2 * PADDING_PX)
@@ -495,6 +519,14 @@ class LogPictureLayout:
         if not upper_text:
             colour = "bad" if line.fate in RED_FATES else "ink"
             yield Text(x, y, size, term, colour=colour, anchor="middle")
+            return
+        if self._is_roomy:
+            tab_px = self._space.measure(term) + GAP_PX
+            yield Box(box.left, box.top, tab_px, box.height, term_tint(line.entry.term))
+            yield Text(box.left + tab_px / 2, y, size, term, anchor="middle")
+            start, end = cell_text(line.entry.command)
+            parts = (start + end, "") if is_bookkeeping(line.entry) else (start, end)
+            yield centred(x + tab_px / 2, y, size, *parts, colour=command_colour(line))
             return
         corner_px = CORNER_SCALE * self._space.measure(term) + PADDING_PX
         yield Box(box.left, box.top, corner_px, size + 1, term_tint(line.entry.term))

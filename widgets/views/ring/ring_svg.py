@@ -306,6 +306,7 @@ def running_disc(view: ClusterView, server: ServerView, seat: Point, is_voter: b
     tint = LIGHT.term_tint(term) if is_voter else PANEL
     rim = deep if is_leader else term_line_colour(term)
     ink = ON_DEEP if is_deep else INK
+    role = server.role.value if server.role and server.reports_role and is_voter else ""
     shapes = [
         circle(
             x,
@@ -315,8 +316,9 @@ def running_disc(view: ClusterView, server: ServerView, seat: Point, is_voter: b
             stroke=rim,
             stroke_width=3.5 if is_leader else 1.5,
         ),
-        text(x, y - 1, server.id, size=13, bold=True, fill=ink),
-        text(x, y + 14, f"term {term}", size=11, fill=ink),
+        text(x, y - (11 if role else 1), server.id, size=13, bold=True, fill=ink),
+        text(x, y + 3, role, size=11, fill=ink),
+        text(x, y + (17 if role else 14), f"term {term}", size=11, fill=ink),
     ]
     if server.role in (Role.LEADER, Role.CANDIDATE) or seeks_pre_votes(server):
         initial = "?" if seeks_pre_votes(server) else "L" if is_leader else "C"

@@ -1,0 +1,30 @@
+"""What a paused message says."""
+
+import pytest
+
+from raftcore import Cluster
+from widgets.views.ring.words import message_word
+
+
+def words_of(command: str) -> list[str]:
+    """The words of an election and of one command, in the order in which they first appear."""
+    cluster = Cluster(size=3, seed=2, client_sessions=False)
+    words: dict[str, None] = {}
+    for ms in range(600):
+        if ms == 400:
+            cluster.submit(command, through=cluster.leader)
+        cluster.run_for(1)
+        words |= {message_word(sent.message): None for sent in cluster.view.messages.values()}
+    return list(words)
+
+
+def test_an_election_and_a_write_can_be_followed_by_their_words():
+    assert words_of("SET b 7") == ["vote?", "yes", "no-op", "ok", "heartbeat", "SET b 7", "b=7"]
+
+
+@pytest.mark.parametrize(
+    "command, words",
+    [("SET city Copenhagen", ["SET …", "entry 2"]), ("SET 1 2", ["SET 1 2", "entry 2"])],
+)
+def test_an_entry_is_named_by_its_index_if_its_command_is_long_or_only_numbers(command, words):
+    assert words_of(command)[-2:] == words

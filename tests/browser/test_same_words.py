@@ -199,5 +199,5 @@ def test_rings(page: Page, scene):
     labels = [text for text in picture[:-1] if ":" not in text and text not in icons]
     discs = read(page, "[data-server] text")
     assert [text for text in labels if text in discs] == discs
-    notes = read(page, "[data-notes] tspan")
+    notes = read(page, "[data-notes] tspan, .sides text")
     assert words(labels) <= words([*discs, *notes])

@@ -31,7 +31,7 @@ const REACH_PX = 12; // A tag whose border is further from its link would seem t
 const ASIDE_COST = 1.5; // A tag slides along its link rather than leaving it.
 /** The middle of a link shows its cut or its one way, and is where people click to select it. */
 const LINK_MIDDLE = { width: 4, height: 4 };
-const ROUTINE = 3;
+const ROUTINE = 3; // From this rank on, a message only confirms or keeps in touch.
 
 /**
  * The box of each tag, by the id of its message.
@@ -48,7 +48,7 @@ export function placeTags(routes, dots, labels) {
   /** @type {Map<number, Box>} */
   const tags = new Map();
 
-  /** Gives tags to all of these copies, and returns whether there was room. @param {Dot[]} copies */
+  /** Gives tags to all copies, and returns whether there was room. @param {Dot[]} copies */
   function tagAll(copies) {
     if (tags.size + copies.length > capacity) return false;
     const otherBoxes = dots
@@ -82,7 +82,10 @@ function tagEach(groups, tagAll) {
   return groups.filter(isLeft).filter(isLeft).length === 0;
 }
 
-/** The messages that have a word, in groups of copies, the most important first. @param {Dot[]} dots */
+/**
+ * The messages that have a word, in groups of copies, the most important first.
+ * @param {Dot[]} dots
+ */
 function groupCopies(dots) {
   /** @type {Map<string, Dot[]>} */
   const groups = new Map();

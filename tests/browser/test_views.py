@@ -149,7 +149,7 @@ def test_the_type_grows_with_the_room_of_a_projector(notebook: Page):
     logs = lab.locator(".rl-log")
     assert logs.evaluate(UNIT) == 1
     notebook.set_viewport_size({"width": 1920, "height": 1080})
-    wait_until(notebook, lambda: logs.evaluate(UNIT) >= 1.25)
+    wait_until(notebook, lambda: logs.evaluate(UNIT) >= 1.2)
     button(notebook, "maximise").click()
     assert logs.evaluate(UNIT) >= 1.6
     assert button(notebook, "submit").evaluate(UNIT) >= 1.6

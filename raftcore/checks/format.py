@@ -4,7 +4,13 @@ Shortening can make two different values look the same. The `contrast` functions
 that the difference stays visible.
 """
 
-from raftcore.statemachine.display_text import excerpts, key_text, value_text, whole_command_text
+from raftcore.statemachine.display_text import (
+    cut_end,
+    excerpts,
+    key_text,
+    value_text,
+    whole_command_text,
+)
 from raftcore.vocabulary.commands import Command, KeyCommand
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
@@ -15,7 +21,7 @@ MAX_LENGTH = 40
 
 def shorten(text: str, limit: int = MAX_LENGTH) -> str:
     """A text, cut to `limit` characters."""
-    return text if len(text) <= limit else f"{text[: limit - 1]}…"
+    return text if len(text) <= limit else f"{cut_end(text, limit - 1)}…"
 
 
 def describe_value(value: str | None, limit: int | None = MAX_LENGTH) -> str:

@@ -39,7 +39,8 @@ _BLANK = re.compile(
 _VIEW_MARK = re.compile(r"[\N{HORIZONTAL ELLIPSIS}\N{RIGHTWARDS ARROW}]")
 """The views write these marks themselves, so a word that contains one gets quotes."""
 
-_REPEATED_SPACE = re.compile(r" (?<=  )")  # a space that follows another space
+_REPEATED_SPACE = re.compile(r"(?<=[ \u3000])[ \u3000]")  # a space that follows another space
+_LAST_NUMBER = re.compile(r"(?<=[ \[])[-\d.]{1,20}$")
 _NOT_PLAIN_ASCII = re.compile(r"[^ -~]")  # any character that is not printable ASCII
 _RIGHT_TO_LEFT = re.compile(
     r"[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\U00010800-\U00010fff\U0001e800-\U0001efff]"
@@ -118,18 +119,32 @@ def _excerpt(text: str, differences: list[int]) -> str:
     return "…".join([*parts, text[start:]])
 
 
+def cut_end(text: str, length: int) -> str:
+    """At most the first `length` characters. Half a number would read as another, so it goes too.
+
+    >>> cut_end("[10, 250, 3]", 7), cut_end("[10, 250, 3]", 8)
+    ('[10, ', '[10, 250')
+    """
+    is_within_number = re.match(r"\.?\d", text[length : length + 2])
+    return _LAST_NUMBER.sub("", text[:length]) if is_within_number else text[:length]
+
+
 def _word_text(word: str) -> str:
     is_plain = format_word(word) == word and _escape_hidden(word) == word
     return word if is_plain and not _VIEW_MARK.search(word) else _quote(word)
 
 
 def _quote(string: str) -> str:
-    return _escape_hidden(json.dumps(string, ensure_ascii=False))
+    text = _escape_hidden(json.dumps(string, ensure_ascii=False))
+    # JSON text is easier to read in single quotes, but these allow no escapes.
+    is_json = string.startswith(("{", "[")) and '"' in string and "'" not in string
+    escapes_only_quotes = text.count("\\") == string.count('"')
+    return f"'{string}'" if is_json and escapes_only_quotes else text
 
 
 def _escape_hidden(text: str) -> str:
     """Escape repeated spaces, invisible characters, and letters that look like others."""
-    text = _REPEATED_SPACE.sub(r"\\u0020", text)
+    text = _REPEATED_SPACE.sub(lambda space: f"\\u{ord(space[0]):04x}", text)
     if text.isascii() and text.isprintable():
         return text
     hidden_characters = filter(_is_hidden, set(text))
@@ -140,6 +155,8 @@ def _escape_hidden(text: str) -> str:
 
 
 def _is_hidden(character: str) -> bool:
+    if character == "\N{IDEOGRAPHIC SPACE}":  # the usual space of East Asian text, and visibly wide
+        return False
     return not character.isprintable() or bool(_BLANK.match(character))
 
 
@@ -156,10 +173,10 @@ def _escape(character: str) -> str:
 
 def _cut(text: str, limit: int | None) -> str:
     """Shorten the text to `limit` characters. A string keeps both quotes, which don't count."""
-    quote = '"' if text.startswith('"') else ""
+    quote = text[0] if text.startswith(('"', "'")) else ""
     if limit is None or len(text) <= limit + 2 * len(quote):
         return text
-    return f"{text[: limit - 1 + len(quote)]}…{quote}"
+    return f"{cut_end(text, limit - 1 + len(quote))}…{quote}"
 
 
 def _keep_order(text: str) -> str:

@@ -263,8 +263,10 @@ def test_only_values_change_while_a_busy_run_plays(browser: Browser, tmp_path: P
         button(page, "play").click()
         stores = page.get_by_role("region", name="kvStore")
         words = stores.locator(".rl-key-columns small")
-        newest = f"newest of {server_ranges(set(cluster.server_ids) - {follower})}"
-        expect(words).to_have_text(["key", newest, follower, "stale"], timeout=4 * LIMIT_MS)
+        others = server_ranges(set(cluster.server_ids) - {follower})
+        expect(words).to_have_text(
+            ["key", others, "(newest)", follower, "stale"], timeout=4 * LIMIT_MS
+        )
         assert stores.evaluate(LOOKS_WHILE_PLAYING) == {"looks": 1, "contents": 8}
         page.keyboard.press("End")
         expect(stores.locator("[data-store]")).to_have_count(5, timeout=LIMIT_MS)

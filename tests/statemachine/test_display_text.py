@@ -1,5 +1,9 @@
 """The text on the screen determines the value, and has nothing that a browser would hide."""
 
+import json
+import re
+from random import Random
+
 import pytest
 from helpers.strategies import json_values, lookalikes, values
 from hypothesis import given
@@ -22,8 +26,8 @@ MARK = "\N{LEFT-TO-RIGHT MARK}"
 def test_typing_what_is_visible_gives_the_same_command(key, value):
     command = Cas(key, value, value)
     text = whole_command_text(command).replace(MARK, "")
-    assert text.isprintable()
-    assert parse_command(" ".join(text.split())) == command
+    assert text.replace("\N{IDEOGRAPHIC SPACE}", " ").isprintable()
+    assert parse_command(re.sub(" +", " ", text)) == command
 
 
 @pytest.mark.parametrize("character", "\x7f\xad\u0301\u200e\u212a\u3164\ufe0f\U000e0041")
@@ -50,3 +54,30 @@ def test_texts_first_differ_after_their_shared_beginning(beginning, end, other_e
     texts = [beginning + end, beginning + other_end]
     for text in texts:
         assert first_differences(text, texts) == [len(beginning)]
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_a_cut_list_has_only_whole_numbers_and_a_whole_one_no_ellipsis(seed: int):
+    random = Random(seed)
+    numbers = [random.choice([1, -1, 0.5]) * random.randrange(10**size) for size in range(1, 9)]
+    random.shuffle(numbers)
+    whole = json.dumps(numbers)
+    for limit in range(2, len(whole) + 2):
+        text = value_text(encode_value(numbers), limit)
+        assert len(text) <= limit
+        assert text.endswith("…") == (limit < len(whole))
+        assert set(re.findall(r"[-\d.]+", text)) <= set(map(str, numbers))
+
+
+@pytest.mark.parametrize(
+    "string, text",
+    [
+        ("山田\u3000太郎", '"山田\u3000太郎"'),
+        ("a\u3000\u3000b", '"a\u3000\\u3000b"'),
+        ('{"paid": true}', """'{"paid": true}'"""),
+        ('["it\'s"]', r'''"[\"it's\"]"'''),
+    ],
+)
+def test_a_string_has_no_needless_escapes_and_can_be_typed(string: str, text: str):
+    assert value_text(encode_value(string)) == text
+    assert parse_command(f"SET k {text}") == Set("k", encode_value(string))

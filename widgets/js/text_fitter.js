@@ -51,5 +51,15 @@ export function clip(text, fits) {
     if (fits(cutTo(middle))) fittingLength = middle;
     else tooLong = middle;
   }
-  return cutTo(fittingLength);
+  return `${cutEnd(text, letters.slice(0, fittingLength).join("").length)}…`;
+}
+
+/**
+ * At most the first `length` characters. Half a number would read as another, so it goes too.
+ * @param {string} text @param {number} length
+ */
+export function cutEnd(text, length) {
+  const isWithinNumber = /^\.?\d/.test(text.slice(length, length + 2));
+  const beginning = text.slice(0, length);
+  return isWithinNumber ? beginning.replace(/(?<=[ [])[-\d.]{1,20}$/, "") : beginning;
 }

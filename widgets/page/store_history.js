@@ -46,10 +46,12 @@ export class StoreHistory {
     // The servers differ on a key if its row has more than one distinct value.
     const differing = allRows.filter(({ values }) => values.length > 1);
     const sortedRows = request.only_differing ? differing : allRows;
-    const topKeys = request.is_stacked ? new Set(differing.map(({ key }) => key)) : this.topKeys;
+    const topKeys = request.differing_first
+      ? new Set(differing.map(({ key }) => key))
+      : this.topKeys;
     const topRows = sortedRows.filter(({ key }) => topKeys.has(key));
     const listedRows = [...topRows, ...sortedRows.filter(({ key }) => !topKeys.has(key))];
-    if (request.is_stacked && topRows.length && !topKeys.has(summary.latest ?? ""))
+    if (request.differing_first && topRows.length && !topKeys.has(summary.latest ?? ""))
       summary.latest = topRows[0].key;
     // The table asks for `reach` rows on each side of the row `around`, which by default is that of
     // the key that changed last.

@@ -1,5 +1,7 @@
 """Helpers that shorten text, and that format ranges of time."""
 
+from raftcore.statemachine.display_text import cut_end
+
 LONGEST = 200
 """The default maximum length of a text."""
 
@@ -13,7 +15,7 @@ def clip(text: str, limit: int = LONGEST) -> str:
     >>> clip("consensus", 5)
     'cons…'
     """
-    return text if len(text) <= limit else text[: limit - 1] + "…"
+    return text if len(text) <= limit else cut_end(text, limit - 1) + "…"
 
 
 def span(bounds: tuple[float, float]) -> str:

@@ -12,6 +12,8 @@ from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
+from raftcore.statemachine.display_text import cut_end
+
 Colour: TypeAlias = str
 """A CSS colour, "none", or the theme's "ink", "soft", "bad", "line", "shade" or "paper"."""
 
@@ -184,7 +186,7 @@ class Space(Struct, frozen=True):
         remainder = "".join(lines[count - 1 : count + 1])
         ends_em = accumulate(map(_width_em, remainder))
         length = sum(end <= free_em for end in ends_em)
-        return [*lines[: count - 1], remainder[:length] + "…"]
+        return [*lines[: count - 1], cut_end(remainder, length) + "…"]
 
     def notes(self, paragraphs: list[str], top: float) -> list[Text]:
         """Remarks below a picture, with a text for each line."""

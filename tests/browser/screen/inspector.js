@@ -68,10 +68,7 @@ function framesOf(element, known) {
   const confines = overflowY !== "visible" || element.matches("button, td, .rl-lab, .rl-log");
   if (confines && display !== "contents") {
     const mayScroll = element.closest(".rl-panel, .rl-keys, .rl-log ol") !== null;
-    // read_stores.py checks where a long value ends
-    const scrolls =
-      element.matches(".rl-values > *, .rl-values [data-value]") ||
-      (mayScroll && ["auto", "scroll"].includes(overflowY));
+    const scrolls = mayScroll && ["auto", "scroll"].includes(overflowY);
     frames.unshift({ box: element.getBoundingClientRect(), scrolls });
   }
   known.set(element, frames);
@@ -375,7 +372,6 @@ function readStoreCell(cell, headings) {
     left: Math.round((isStacked ? value : cell).getBoundingClientRect().left),
     holders: holders.textContent,
     headings: ownHeadings.map(({ text }) => text).join(" "),
-    height: countLines(cell),
     isCut:
       value.scrollHeight > cell.clientHeight + 4 * TOLERANCE_PX ||
       cell.scrollHeight > cell.clientHeight + 4 * TOLERANCE_PX ||

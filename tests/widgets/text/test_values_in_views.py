@@ -1,5 +1,6 @@
 """A key or value reads the same in every view, and values that differ look different."""
 
+import json
 import re
 from html import unescape
 from xml.etree import ElementTree as ET
@@ -54,6 +55,8 @@ def text_of(layout) -> str:
         ("<b>&amp;", "<b>&amp;"),
         ("", '""'),
         ("1", '"1"'),
+        ("山田\u3000太郎", '"山田\u3000太郎"'),
+        ('{"a": 1}', """'{"a": 1}'"""),
         ("a\nb", r'"a\nb"'),
         ("a  b", r'"a \u0020b"'),
         ("a\u202eb", r'"a\u202eb"'),
@@ -126,16 +129,25 @@ FLIGHT = {"to": "Lisbon", "gate": "A4", "crew": {"pilot": "Ada", "size": 1}}
 def test_long_dicts_show_their_differing_fields(change, briefs):
     stores = stores_with(encode_value(FLIGHT), encode_value(FLIGHT | change))
     values = key_row("k", stores)["values"]
-    assert ["".join(value["parts"]) for value in values] == briefs
+    assert ["".join(value["brief_parts"]) for value in values] == briefs
     assert all("Lisbon" in value["detail"] for value in values)
     texts = StorePictureLayout(stores, Space(500, 11, 8)).picture.texts
     assert set(briefs) <= {"".join(part for part, _ in text.parts) for text in texts}
 
 
-@pytest.mark.parametrize("other", [dict(reversed(FLIGHT.items())), {"a": 1}, {}, [FLIGHT], "text"])
-def test_values_stay_whole_unless_they_share_some_fields_and_differ_in_others(other):
+@pytest.mark.parametrize(
+    "other", [dict(reversed(FLIGHT.items())), json.dumps(FLIGHT), {}, [FLIGHT], "text", "{text"]
+)
+def test_values_stay_whole_unless_they_are_records_with_different_fields(other):
     row = key_row("k", stores_with(encode_value(FLIGHT), encode_value(other)))
     assert all("".join(value["parts"]) == value["label"] for value in row["values"])
+    assert not any(value["brief_parts"] for value in row["values"])
+
+
+def test_json_text_shows_its_differing_fields_like_a_dict():
+    texts = [json.dumps(FLIGHT), json.dumps(FLIGHT | {"gate": "B19"})]
+    values = key_row("k", stores_with(*map(encode_value, texts)))["values"]
+    assert ["".join(value["brief_parts"]) for value in values] == ["gate: A4, …", "gate: B19, …"]
 
 
 URL = "https://hooks.example.org/teams/{}/v2/incoming"

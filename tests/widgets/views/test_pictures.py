@@ -30,7 +30,7 @@ from widgets.views.log.log_picture import FAINT_PERCENT, LogPictureLayout
 from widgets.views.log.logs import extent
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
-from widgets.views.stores.constants import AGREEMENT
+from widgets.views.stores.constants import ALL_EQUAL, NEWEST
 from widgets.views.stores.differing_fields import ABSENT
 from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.store_rows import remark
@@ -203,7 +203,7 @@ def check_stores(layout: StorePictureLayout, view: ClusterView) -> None:
             label = written([text for text in picture.texts if overlap(bounds(text), cell)])
             for name in holders_of(cell, rule, picture) if is_named else running_names:
                 value = view.servers[name].encoded_store.get(key, ABSENT).replace(" ", "")
-                assert label.removesuffix("(same)")[:16] == value[:16]
+                assert label.replace("(allequal)", "")[:16] == value[:16]
                 names.append(name)
         assert cells
         row_edges.append(sorted({round(cell.left - rule.left, 3) for cell in cells}))
@@ -401,8 +401,8 @@ def test_servers_have_headings_unless_all_differences_are_stacked(
     cluster.client().set("note", value)
     cluster.run_for(500)
     texts = StorePictureLayout(followed(cluster.view), Space(300, 11, 8)).picture.texts
-    assert ("S1 S2" in [text.words for text in texts]) == has_headings
-    assert [text.words for text in texts].count("S3 stale:") == (0 if has_headings else 2)
+    assert ("key" in [text.words for text in texts]) == has_headings
+    assert [text.words for text in texts].count("S3 stale") == (1 if has_headings else 2)
 
 
 def test_a_long_value_leaves_room_for_other_keys_and_commands():
@@ -449,4 +449,5 @@ def test_a_busy_picture_does_not_say_that_a_key_agrees_while_a_follower_lacks_it
     client.set("lock", "free")  # Only the leader and the stale server have this value now.
     layout = StorePictureLayout(followed(cluster.view), Space(300, 11, 20), is_busy=True)
     words = [text.words for text in layout.picture.texts]
-    assert words.index("lock") < words.index(AGREEMENT) < words.index("city")
+    assert words[words.index("lock") :][:3] == ["lock", "free", NEWEST]
+    assert words[words.index("city") :][:3] == ["city", "Oslo", f"({ALL_EQUAL})"]

@@ -99,7 +99,7 @@ def test_lasting_differences_come_first_but_no_row_jumps_while_the_run_plays():
     assert paused_keys(reach=1, overflows=True) == ["key3", "key20", "key38"]
 
 
-def test_a_stacked_table_lists_any_number_of_differing_keys_first():
+def test_a_table_with_high_rows_lists_any_number_of_differing_keys_first():
     cluster = Cluster(size=3, pre_vote=True)
     keys = [f"key{number}" for number in range(70)]
     for key in keys[::2]:
@@ -109,7 +109,9 @@ def test_a_stacked_table_lists_any_number_of_differing_keys_first():
     for key in keys[1::2]:
         cluster.client().set(key, 1)
     table = KvTable()
-    table.handle_locally({"type": "ShowKeys", **FIRST_REQUEST, "reach": 40, "is_stacked": True})
+    table.handle_locally(
+        {"type": "ShowKeys", **FIRST_REQUEST, "reach": 40, "differing_first": True}
+    )
     assert keys_of(play(table, cluster, 10)[-1]) == keys[1::2] + keys[::2]
 
 

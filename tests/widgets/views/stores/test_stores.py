@@ -12,7 +12,7 @@ from raftcore import Cluster, Config
 from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
 from widgets.view_data.shapes import Space
-from widgets.views.stores.constants import SAME
+from widgets.views.stores.constants import ALL_EQUAL
 from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.store_rows import key_row, remark
 from widgets.views.stores.stores import Standing, StoreKeys, most_advanced
@@ -265,11 +265,11 @@ def test_a_picture_says_how_many_of_the_keys_that_it_leaves_out_differ(differing
     assert text_of(keys, Space(500, 11, 2)) == Mentions(f"Not shown: {note}")
 
 
-def test_a_value_is_marked_as_the_same_only_if_it_spans_several_columns():
+def test_a_value_is_marked_as_equal_only_if_it_spans_several_columns():
     store = {"note": "long " * 10, "x": "1"}
     space = Space(500, 11, 8)
-    assert SAME in text_of(stores_of(store, store | {"x": "2"}), space)
-    assert SAME not in text_of(stores_of(store, store), space)
+    assert ALL_EQUAL in text_of(stores_of(store, store | {"x": "2"}), space)
+    assert ALL_EQUAL not in text_of(stores_of(store, store), space)
 
 
 def test_a_wide_picture_of_a_set_height_fills_both_of_its_tables():

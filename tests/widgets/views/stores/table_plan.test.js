@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { cellsOf, cut } from "../../../../widgets/views/stores/key_row.js";
+import { TablePlan } from "../../../../widgets/views/stores/table_plan.js";
+
+const DOCKED_PX = 256;
+const ITEMS = ["1", "28", "-3.25", "1000001", "shipped", "東京", "🚀🍎", "x".repeat(20)];
+
+/** Random integers below a limit, the same for each seed. @param {number} seed */
+function randomIntegers(seed) {
+  let state = seed + 1;
+  return (/** @type {number} */ limit) => {
+    state = (state * 48_271) % 2_147_483_647;
+    return state % limit;
+  };
+}
+
+/**
+ * A paused table in which each server has a column.
+ * @param {Record<string, string[][]>} partsByKey The parts of each server's value.
+ * @returns {any}
+ */
+function stateOf(partsByKey) {
+  const keys = Object.entries(partsByKey).map(([key, versions]) => ({
+    key,
+    label: key,
+    cells: [...versions.keys()],
+    values: versions.map((parts) => ({ label: parts.join(""), parts, brief_parts: [] })),
+  }));
+  const servers = keys[0].cells.map((place) => ({ id: `S${place + 1}`, condition: "behind" }));
+  const columns = servers.map(({ id }) => [id]);
+  return { keys, servers, columns, troubled: [], is_playing: false, request: { around: null } };
+}
+
+test("at any width, a value keeps its difference and whole numbers, and a cut has an ellipsis", () => {
+  for (let seed = 0; seed < 500; seed++) {
+    const below = randomIntegers(seed);
+    const items = () => Array.from({ length: below(25) }, () => `${ITEMS[below(ITEMS.length)]}, `);
+    const head = `[${items().join("")}`;
+    const tail = `, ${items().join("")}0]`;
+    const versions = ITEMS.slice(below(4), 6 + below(3)).map((item) => [head, item, tail]);
+    const state = stateOf({ ["key/".repeat(1 + below(15))]: versions });
+    const plan = new TablePlan();
+    plan.update(state, 150 + below(800));
+    const cells = cellsOf(state.keys[0], state, plan);
+    assert.equal(cells.length, versions.length);
+    for (const [place, { parts }] of cells.entries()) {
+      const text = parts.join("");
+      const whole = versions[place].join("");
+      const kept = text.replace(/…$/, "");
+      assert.ok(whole.startsWith(kept), text);
+      assert.equal(text.endsWith("…"), kept !== whole, text);
+      assert.equal(parts[1], versions[place][1], text);
+      assert.doesNotMatch(`${kept.at(-1)}|${whole.slice(kept.length)}`, /^[\d.-]\|\.?\d/, text);
+      assert.doesNotMatch(text, /\p{Surrogate}/u);
+    }
+  }
+});
+
+test("a value that fits is not cut", () => {
+  assert.deepEqual(cut(["shipped-28"], 12), ["shipped-28"]);
+});
+
+test("a key has one line if its values fit, and otherwise gets more", () => {
+  const layoutFor = (/** @type {string} */ key, /** @type {string[]} */ ...values) => {
+    const plan = new TablePlan();
+    plan.update(stateOf({ [key]: values.map((value) => ["", value]) }), DOCKED_PX);
+    return plan.layout;
+  };
+  assert.deepEqual(layoutFor("order:10", "shipped-28", "arrived-5"), {
+    isStacked: false,
+    hasKeysAbove: false,
+  });
+  assert.deepEqual(layoutFor("flags/checkout/rollout_09", "percent: 100", "percent: 10"), {
+    isStacked: false,
+    hasKeysAbove: true,
+  });
+  assert.deepEqual(layoutFor("order:10", "shipped-28", "arrived-5", "packed-3", "new-1"), {
+    isStacked: true,
+    hasKeysAbove: false,
+  });
+});

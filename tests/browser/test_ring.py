@@ -59,7 +59,7 @@ def test_menus_and_the_legend_are_not_clipped_and_a_link_between_sides_is_restor
 
 def test_each_message_has_its_actions_and_outdated_ones_are_folded(notebook: Page):
     lab = opened(notebook, BY_HAND)
-    expect(lab.locator(".rl-ring [data-notes=S1]")).to_contain_text("1 of 5")
+    expect(lab.locator(".rl-ring [data-notes=S1]")).to_contain_text(re.compile("needs 2 ?more"))
     expect(lab.locator(".rl-ring .still .flight:visible .count")).to_have_text(["2"] * 4)
     open_tab(lab, "Messages")
     rows = lab.locator(".rl-messages li")
@@ -109,4 +109,23 @@ def test_no_menu_of_a_server_covers_the_logs_or_a_server(notebook: Page):
         assert logs
         assert menu["y"] + menu["height"] <= logs["y"], name
         assert lab.locator(".rl-ring .server .disc").evaluate_all(ARE_UNCOVERED), name
+        lab.keyboard.press("Escape")
+
+
+def test_no_menu_of_a_link_covers_the_scrubber(notebook: Page):
+    notebook.set_viewport_size({"width": LAPTOP.width, "height": LAPTOP.height})
+    lab = opened(
+        notebook,
+        "from raftcore import Cluster\nfrom widgets import Lab\n"
+        "lab = Lab(Cluster(size=5, seed=2), playing=False).dock()",
+    )
+    playback = lab.locator(".rl-playback").bounding_box()
+    assert playback
+    links = lab.locator(".rl-ring [data-link]")
+    expect(links).to_have_count(10, timeout=LIMIT_MS)
+    for link in links.all():
+        link.press("Enter")
+        menu = lab.locator(".rl-menu").bounding_box()
+        assert menu
+        assert menu["y"] >= playback["y"] + playback["height"]
         lab.keyboard.press("Escape")

@@ -29,7 +29,7 @@ TITLE_PX = 26
 """The height of a card's title."""
 PADDING_PX = 10
 """The room between a card's edge and its title."""
-GAP_PX = 6
+GAP_PX = 8
 """The room between the cards on a desk, and around them."""
 RADIUS_PX = 10
 FONT = "system-ui, Segoe UI, Roboto, sans-serif"
@@ -101,8 +101,9 @@ def desk(*rows: Sequence[str]) -> str:
         left: float = GAP_PX
         for place, svg in enumerate(row, 1):
             card_width = width - left if place == len(row) else size_of(svg)[0]
-            edge = box(0, 0, card_width, height, rx=RADIUS_PX, fill=PANEL, stroke=LINE)
-            shapes.append(moved(left, top, edge, svg))
+            edge = box(-1, -1, card_width + 2, height + 2, rx=RADIUS_PX + 1, fill=LINE)
+            panel = box(0, 0, card_width, height, rx=RADIUS_PX, fill=PANEL)
+            shapes.append(moved(left, top, edge, panel, svg))
             left += card_width + GAP_PX
         top += height + GAP_PX
     return picture(width + GAP_PX, top, *shapes, fill=DESK)
@@ -124,22 +125,10 @@ def column(*pictures: str) -> str:
     width = height = 0.0
     groups = []
     for svg in filter(None, pictures):
-        groups.append(f'<g transform="translate(0,{height:g})">{svg}</g>')
+        groups.append(moved(0, height, svg))
         svg_width, svg_height = size_of(svg)
         width = max(width, svg_width)
         height += svg_height
-    return picture(width, height, *groups)
-
-
-def side_by_side(*pictures: str) -> str:
-    """These pictures from left to right. Empty strings are left out."""
-    width = height = 0.0
-    groups = []
-    for svg in filter(None, pictures):
-        groups.append(f'<g transform="translate({width:g},0)">{svg}</g>')
-        svg_width, svg_height = size_of(svg)
-        width += svg_width
-        height = max(height, svg_height)
     return picture(width, height, *groups)
 
 
@@ -230,7 +219,7 @@ def text_svg(lines: Iterable[str]) -> str:
         parts = wrap(line, LINE_LENGTH) or [""]  # An empty line still takes a row.
         rows += [(is_bold, part) for part in parts]
     texts = [
-        text(8, 18 + 18 * row, part, size=13, bold=bold, anchor="start")
+        text(PADDING_PX, 18 + 18 * row, part, size=13, bold=bold, anchor="start")
         for row, (bold, part) in enumerate(rows)
     ]
     return picture(820, 10 + 18 * len(rows), *texts)

@@ -1,12 +1,14 @@
-"""The system forces its own colours, which are the opposite of JupyterLab's theme."""
+"""The lab's colours in JupyterLab's themes, and where the system forces the opposite ones."""
 
 from collections.abc import Iterator
+from itertools import product
 
 import pytest
 from playwright.sync_api import Page
 
 from browser.lab_page import LIMIT_MS, opened
 from browser.notebook_page import DARK, LIGHT, use_theme
+from widgets import palette
 
 STALE_STORE = """from raftcore import Cluster
 from widgets import Lab, LivePlot
@@ -36,6 +38,18 @@ FILLED_NODES = """(nodes) => nodes.filter((node) => {
     const isPlain = backgroundColor === panel || /^rgba.* 0[)]/.test(backgroundColor);
     return backgroundImage !== "none" || !isPlain;
 }).length"""
+PAINTED = """(view, [name, term]) => {
+    const probe = view.appendChild(document.createElement("i"));
+    probe.className = `rl-t${term}`;
+    const canvas = new OffscreenCanvas(1, 1).getContext("2d");
+    for (const variable of ["--rl-panel", name]) {
+        probe.style.color = `var(${variable})`;
+        canvas.fillStyle = getComputedStyle(probe).color;
+        canvas.fillRect(0, 0, 1, 1);
+    }
+    probe.remove();
+    return [...canvas.getImageData(0, 0, 1, 1).data.slice(0, 3)];
+}"""
 
 
 @pytest.fixture
@@ -56,3 +70,15 @@ def test_marks_can_be_seen_and_no_view_loses_its_fills(page: Page):
             picture = page.locator(mark).first.screenshot()
             assert page.evaluate(CONTRAST, list(picture)) > 0.3, (scheme, mark)
         assert nodes.evaluate_all(FILLED_NODES) >= usual_count, scheme
+
+
+def test_pictures_have_the_colours_of_the_lab_in_both_themes(page: Page):
+    names = "ink soft quiet line shade panel desk accent bad alarm good"
+    variables = [(f"--rl-{name}", 0) for name in names.split()]
+    variables += product(["--term-tint", "--term-ink", "--term-mark"], [1, 2, 12])
+    view = page.locator(".rl-lab .rl-ring")
+    for name, theme in ((DARK, palette.DARK), (LIGHT, palette.LIGHT)):
+        use_theme(page, name)
+        for variable in variables:
+            channels = list(bytes.fromhex(theme.colour(*variable).removeprefix("#")))
+            assert view.evaluate(PAINTED, variable) == pytest.approx(channels, abs=2), variable

@@ -2,11 +2,14 @@
 readable.
 """
 
+import re
 from itertools import combinations, pairwise, product
 from math import atan2, degrees
+from pathlib import Path
 
 import pytest
 
+import widgets
 from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from widgets.palette import (
     DARK,
@@ -127,3 +130,26 @@ def test_each_server_has_a_colour_that_no_other_server_and_no_term_has():
 @pytest.mark.parametrize("background", ["#ffffff", "#111111"])
 def test_the_lines_of_servers_are_visible_in_both_themes(background):
     assert [colour for colour in LINE_COLOURS if contrast(colour, background) < 3] == []
+
+
+COLOUR_LITERAL = re.compile(
+    r"""\#[0-9a-f]{6}(?:[0-9a-f]{2})?\b
+    | [ "']\#[0-9a-f]{3,4}[;"']
+    | \b(?:rgba?|hsla?|oklch|oklab)\(\ ?\d
+    | (?:color|background|fill|stroke)"?[:=]\ ?"?(?:white|black|gr[ae]y|red|green|blue)\b
+    | "(?:white|black)"
+    """,
+    re.VERBOSE | re.IGNORECASE,
+)
+
+
+def test_only_the_palette_and_its_style_sheet_have_colour_literals():
+    root = Path(widgets.__file__).parent
+    sources = [path for kind in ("py", "js", "css") for path in root.rglob(f"*.{kind}")]
+    literals = {
+        path.relative_to(root).as_posix(): found
+        for path in sources
+        if path.parent.name != "dist"
+        if (found := COLOUR_LITERAL.findall(path.read_text(encoding="utf-8")))
+    }
+    assert literals.keys() == {"palette.py", "js/colours.css"}, literals

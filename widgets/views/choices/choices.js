@@ -19,7 +19,7 @@ class Choices {
     this.violation = html("p", { class: "rl-violation", role: "alert" });
     this.notice = html("p", { class: "rl-soft", role: "status" });
     this.list = html("ul", { "aria-label": "what can happen next" });
-    this.history = html("ol", { "aria-label": "what was chosen" });
+    this.history = html("ol", { "aria-label": "what was chosen", tabindex: "0" });
     this.path = html("code");
     const title = html(
       "div",

@@ -25,7 +25,13 @@ from widgets.views.stores.kv_table import KvTable
 
 VIEW_NAMES = ("ring", "plot", "logs", "stores")
 
-OTHER_NAMES = {"cluster": "ring", "commit": "plot", "log": "logs", "kv": "stores", "store": "stores"}
+OTHER_NAMES = {
+    "cluster": "ring",
+    "commit": "plot",
+    "log": "logs",
+    "kv": "stores",
+    "store": "stores",
+}
 """Words in what a user may write instead, such as a card's title, with the view that is meant."""
 
 STORE_PROPERTIES = (StateMachineSafety.name, DeterministicCommands.name)

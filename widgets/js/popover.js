@@ -25,7 +25,7 @@ export function visibleEdges(node) {
 export function placeBeside(panel, node) {
   const { left, top, bottom } = node.getBoundingClientRect();
   const { width, height } = panel.getBoundingClientRect();
-  const x = Math.min(left, viewOf(node).getBoundingClientRect().right - width);
+  const x = Math.min(left, viewOf(node).getBoundingClientRect().right - width - GAP_PX);
   const edges = visibleEdges(node);
   const y = bottom + GAP_PX + height < edges.bottom ? bottom + GAP_PX : top - GAP_PX - height;
   panel.style.translate = `${Math.max(GAP_PX, x)}px ${Math.max(edges.top + GAP_PX, y)}px`;

@@ -63,14 +63,22 @@ MARKERS = {
     "given up": {"size": 7, "color": RED, "symbol": "diamond-open"},
     "waiting": {"size": 7, "color": SOFT, "symbol": "triangle-up-open"},
 }
-PANEL_PX = 120
+PANEL_PX = 92
 GAP_PX = 16
-STRETCH = 2
+STRETCH = 1.75
 """How much taller the lanes are than the lab's."""
 
 NOTE = """Colour, number: term. Filled: leader. Outlined: candidate. Line: follower.
 Outage: nothing can be committed. Fault: of the network, a clock or a disk."""
-COLOURS = {"ink": INK, "soft": SOFT, "bad": RED, "alarm": RED, "slate": SLATE, "on deep": ON_DEEP}
+COLOURS = {
+    "none": CLEAR,
+    "ink": INK,
+    "soft": SOFT,
+    "bad": RED,
+    "alarm": RED,
+    "slate": SLATE,
+    "on deep": ON_DEEP,
+}
 TERM_COLOURS = {"term": term_line_colour, "tint": term_tint, "deep": term_deep}
 SYMBOLS = {"cross": "x-thin", "pause": "hourglass"}
 """Plotly's symbols for the glyphs that it does not know by their names."""
@@ -82,7 +90,8 @@ def timeline(run: Run) -> Figure:
     """Plot roles and terms, faults, outages, commit indexes and clients' waits over a whole run.
 
     A pale band over the whole height is a fault of the network, a clock or a disk. The lane
-    "outage" shows when no command could be committed: the 1,000 longest rows of `outages`.
+    "outage" shows when no command could be committed: the 1,000 longest rows of `outages`. A label
+    that has no room appears when you zoom in, or hover over its bar.
 
     Times are simulated milliseconds. The figure has at most 1,000 bands per server, and begins with
     the first that is kept. It is thinned out to 2,000 steps per commit index and 1,000 operations,
@@ -175,12 +184,8 @@ def figure_bars(bars: Iterable[Bar], axis_end: float) -> Iterator[Bar]:
 
 def bar_trace(bars: Sequence[Bar], end_ms: float) -> go.Bar:
     """All bars as one trace. A bar without an end lasts until `end_ms`."""
-    fills = []
-    outlines = []
-    for bar in bars:
-        shape, _ = LOOKS[bar.look]
-        fills.append(colour(shape["fill"], bar.term, float(shape.get("fill-opacity", "1"))))
-        outlines.append(colour(shape.get("stroke", "none"), bar.term))
+    fills = [shape_colour(bar, "fill") for bar in bars]
+    outlines = [shape_colour(bar, "stroke") for bar in bars]
     return go.Bar(
         name="bars",
         orientation="h",
@@ -357,9 +362,14 @@ def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.S
         )
 
 
-def colour(name: str, term: Term, opacity: float = 1.0) -> str:
+def shape_colour(bar: Bar, paint: str) -> str:
+    """The colour of a bar's "fill" or "stroke"."""
+    shape, _ = LOOKS[bar.look]
+    value = colour(shape.get(paint, "none"), bar.term)
+    opacity = shape.get(f"{paint}-opacity")
+    return translucent(value, round(100 * float(opacity))) if opacity else value
+
+
+def colour(name: str, term: Term) -> str:
     """Convert a colour name from LOOKS to a colour for both light and dark backgrounds."""
-    if name == "none":
-        return CLEAR
-    value = TERM_COLOURS[name](term) if name in TERM_COLOURS else COLOURS[name]
-    return value if opacity == 1 else translucent(value, round(100 * opacity))
+    return TERM_COLOURS[name](term) if name in TERM_COLOURS else COLOURS[name]

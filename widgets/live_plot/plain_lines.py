@@ -17,6 +17,7 @@ from widgets.view_data.samples import (
     Span,
     commit_indexes,
     failure_text,
+    measure_title,
     value_range,
 )
 from widgets.views import svg
@@ -57,7 +58,7 @@ class LinesPicture:
             lines = sampled_lines(samples, series, frame.view)
             self.draw = partial(commit_svg, lines, frame.view)
         else:
-            self.draw = partial(lines_svg, samples, frame.end_ms)
+            self.draw = partial(lines_svg, measure_title(self._measure), samples, frame.end_ms)
 
     def _recent_lines(self, frame: Frame) -> CommitLinesState:
         recent = self._recent or RecentLines(frame.trace, frame.view.at_ms)
@@ -125,8 +126,8 @@ def lines_problem(samples: list[Sample]) -> str:
     return ""
 
 
-def lines_svg(samples: list[Sample], end_ms: float) -> str:
-    """A line for each name, over the time from 0 to `end_ms`, and below them a legend."""
+def lines_svg(title: str, samples: list[Sample], end_ms: float) -> str:
+    """A card with a line for each name, from the time 0 to `end_ms`, and below them a legend."""
     names = _line_names(samples)[: len(LINE_COLOURS)]
     end_ms = max(end_ms, 1)
     lines = {name: [sample.numbers.get(name, nan) for sample in samples] for name in names}
@@ -150,7 +151,7 @@ def lines_svg(samples: list[Sample], end_ms: float) -> str:
         colour = LINE_COLOURS[line_number]
         shapes.append(f'<path d="{path}" fill="none" stroke="{colour}" stroke-width="{width:g}"/>')
     legend, last_row = _legend(names)
-    return svg.picture(WIDTH, last_row + 9, *shapes, *legend)
+    return svg.card(title or "Live plot", WIDTH, last_row + 9, *shapes, *legend)
 
 
 def _legend(names: list[str]) -> tuple[list[str], float]:

@@ -45,8 +45,14 @@ LOOKS: dict[str, tuple[Attributes, str]] = {
     "paused": ({"fill": "slate", "fill-opacity": "0.1", "stroke": "soft"}, "ink"),
     "crashed": ({"fill": "slate", "fill-opacity": "0.24"}, "ink"),
     "fault": ({"fill": "bad", "fill-opacity": "0.05"}, "alarm"),
-    "fault label": ({"fill": "bad", "fill-opacity": "0.1"}, "alarm"),
-    "voters": ({"fill": "slate", "fill-opacity": "0.18"}, "ink"),
+    "fault label": (
+        {"fill": "bad", "fill-opacity": "0.08", "stroke": "bad", "stroke-opacity": "0.2"},
+        "alarm",
+    ),
+    "voters": (
+        {"fill": "slate", "fill-opacity": "0.18", "stroke": "slate", "stroke-opacity": "0.4"},
+        "ink",
+    ),
     "joint": ({"fill": "none", "stroke": "soft"}, "ink"),
     "operation": ({"fill": "soft"}, "soft"),
     "forgotten": ({"fill": "slate", "fill-opacity": "0.1"}, "soft"),
@@ -64,7 +70,7 @@ deep version.
 GLYPHS = {
     "disc": "M-2.5 0a2.5 2.5 0 1 0 5 0a2.5 2.5 0 1 0-5 0",
     "cross": "M-3.5-3.5 3.5 3.5M-3.5 3.5 3.5-3.5",
-    "pause": "M-1.5-3.5v7M1.5-3.5v7",
+    "pause": "M2-3v6M4.5-3v6",
     "diamond": "M0-3.5 3.5 0 0 3.5-3.5 0z",
     "square": "M-2.5-2.5h5v5h-5z",
     "triangle-down": "M-3.5-3h7l-3.5 6z",

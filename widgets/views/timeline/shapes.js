@@ -22,7 +22,15 @@ import { svg, termClass } from "../../js/nodes.js";
 
 /** @typedef {{ unit: number, stretch: number }} Fit The scale of text, and that of heights. */
 
+// These bars begin with a mark, and their labels follow it.
+const MARKED_LOOKS = ["crashed", "paused"];
 const LETTER_PX = 6.8;
+const NARROW_LETTERS = /[ il·.,|]/g;
+
+/** An estimate for a wide font, in which narrow letters count half. @param {string} text */
+function widthOf(text) {
+  return (text.length - (text.match(NARROW_LETTERS)?.length ?? 0) / 2) * LETTER_PX;
+}
 
 /**
  * @param {TimeWindow} time
@@ -50,10 +58,10 @@ function drawBar(time, drawing, { unit, stretch }, endX, bar) {
     rx: radius,
     "data-title": title,
   });
-  const x = Math.max(left, 0) + 6 * unit; // This leaves room for the mark of a crash or a pause.
+  const x = Math.max(left, 0) + (MARKED_LOOKS.includes(look) ? 8 : 4) * unit;
   const maxLabelX = end === null || overhang === null ? Infinity : time.x(end + overhang);
   const limit = Math.min(maxLabelX, time.width + 2, endX);
-  const label = labels.find((text) => x + (text.length * LETTER_PX + 4) * unit < limit);
+  const label = labels.find((text) => x + (widthOf(text) + 2) * unit < limit);
   if (label === undefined) return [box];
   return [
     box,
@@ -98,7 +106,7 @@ export function drawShapes(time, drawing, fit, endX) {
 export function drawTicks(time, y, unit) {
   return time.ticks(unit).flatMap((ms) => {
     const text = `${ms.toLocaleString("en")} ms`;
-    const halfWidth = (text.length * LETTER_PX * unit) / 2;
+    const halfWidth = (widthOf(text) * unit) / 2 + unit;
     // Labels are centred, so move that of 0 ms to the right to keep it in view.
     const x = ms === 0 ? halfWidth + unit : time.x(ms);
     if (x < halfWidth || x > time.width - halfWidth) return [];

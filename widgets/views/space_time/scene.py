@@ -22,7 +22,7 @@ from raftcore.vocabulary.events import (
 from widgets.text.events import event_participants, event_text
 from widgets.text.messages import message_text
 from widgets.views.event_feed.event_feed import hidden_events
-from widgets.views.ring.ring import term_of
+from widgets.views.ring.words import term_of
 
 BEFORE = -1
 """The position of messages that were sent before the window."""

@@ -20,7 +20,7 @@ test("the legend lists an extension only where it can occur", () => {
   assert.deepEqual(added({ pre_vote: true }), ["asking", "prevote"]);
   assert.deepEqual(added({ leader_guard: true }), ["lease"]);
   assert.deepEqual(added({ has_snapshots: true }), ["snapshot"]);
-  assert.deepEqual(added({ available_commands: null }), ["timeout", "transfer"]);
+  assert.deepEqual(added({ available_commands: null }), ["transfer", "timeout"]);
 });
 
 test("the legend lists what is drawn, also if the configuration has changed since", () => {

@@ -1,5 +1,6 @@
 """The pictures of logs and stores agree with the run, are legible, and are painted whole."""
 
+from collections import Counter
 from collections.abc import Iterator
 from functools import cache
 from html import unescape
@@ -30,7 +31,7 @@ from widgets.views.log.log_picture import FAINT_PERCENT, LogPictureLayout
 from widgets.views.log.logs import extent
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
-from widgets.views.stores.constants import AGREEMENT
+from widgets.views.stores.constants import ALL_EQUAL, NEWEST
 from widgets.views.stores.differing_fields import ABSENT
 from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.store_rows import remark
@@ -159,10 +160,15 @@ def check_list(layout: LogPictureLayout, view: ClusterView) -> None:
     # An index that all servers have compacted has no command to list.
     held = [it for it in layout.indexes if any(holds(s.log, it) for s in view.servers.values())]
     assert bool(listed) == (bool(held) and not layout.has_commands)
+    # Only the entries that must be listed may cut the beginning of a command.
+    counts = Counter(line.index for line in log_lines(view, held))
+    has_unusual = any(it.fate or it.is_retry or counts[it.index] > 1 for it in layout.listed_lines)
     for line in layout.listed_lines:
         command = view.servers[line.holders[0]].log[line.index].command
         if isinstance(command, Set):
-            assert f"{line.index}term{line.entry.term}SET{command.key}{command.value[:20]}" in text
+            start = f"{line.index}term{line.entry.term}SET{command.key}{command.value[:20]}"
+            cuts = [f"{start[:length]}…" for length in range(start.index("SET"), len(start))]
+            assert start in text or (has_unusual and any(cut in text for cut in cuts))
     has_all_commands = layout.has_commands or layout.listed_lines == with_retries(
         log_lines(view, held)
     )
@@ -202,7 +208,7 @@ def check_stores(layout: StorePictureLayout, view: ClusterView) -> None:
             label = written([text for text in picture.texts if overlap(bounds(text), cell)])
             for name in holders_of(cell, rule, picture) if is_named else running_names:
                 value = view.servers[name].encoded_store.get(key, ABSENT).replace(" ", "")
-                assert label.removesuffix("(same)")[:16] == value[:16]
+                assert label.replace("(allequal)", "")[:16] == value[:16]
                 names.append(name)
         assert cells
         row_edges.append(sorted({round(cell.left - rule.left, 3) for cell in cells}))
@@ -400,8 +406,8 @@ def test_servers_have_headings_unless_all_differences_are_stacked(
     cluster.client().set("note", value)
     cluster.run_for(500)
     texts = StorePictureLayout(followed(cluster.view), Space(300, 11, 8)).picture.texts
-    assert ("S1 S2" in [text.words for text in texts]) == has_headings
-    assert [text.words for text in texts].count("S3 stale:") == (0 if has_headings else 2)
+    assert ("key" in [text.words for text in texts]) == has_headings
+    assert [text.words for text in texts].count("S3 stale") == (1 if has_headings else 2)
 
 
 def test_a_long_value_leaves_room_for_other_keys_and_commands():
@@ -448,4 +454,5 @@ def test_a_busy_picture_does_not_say_that_a_key_agrees_while_a_follower_lacks_it
     client.set("lock", "free")  # Only the leader and the stale server have this value now.
     layout = StorePictureLayout(followed(cluster.view), Space(300, 11, 20), is_busy=True)
     words = [text.words for text in layout.picture.texts]
-    assert words.index("lock") < words.index(AGREEMENT) < words.index("city")
+    assert words[words.index("lock") :][:3] == ["lock", "free", NEWEST]
+    assert words[words.index("city") :][:3] == ["city", "Oslo", f"({ALL_EQUAL})"]

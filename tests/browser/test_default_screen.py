@@ -121,6 +121,7 @@ def test_maximise_fills_the_window_until_escape(notebook: Page, cell: str):
 
 
 def test_the_explanation_of_a_mistake_does_not_cover_the_command(notebook: Page):
+    notebook.set_viewport_size({"width": 1100, "height": 657})  # too narrow for it in two lines
     imports = "from raftcore import Cluster\nfrom widgets import Lab"
     opened(notebook, imports, "Lab(Cluster(), playing=False).dock()")
     field = notebook.locator(".rl-command").get_by_label("command", exact=True)

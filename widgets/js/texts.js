@@ -33,3 +33,6 @@ export const LAB = {
     "The kernel does not answer. The lab will continue when it does. Check your network. " +
     "If one of your rules never returns, restart the kernel, which loses the run.",
 };
+
+/** The button beside a sentence that is too long for its row. */
+export const READ_ALL = "Read all";

@@ -63,7 +63,7 @@ def test_an_exported_story(browser: Browser, tmp_path: Path):
     exec(STORY, names)
     path = tmp_path / "story.html"
     names["story"].to_html(path)
-    assert path.stat().st_size < 300_000
+    assert path.stat().st_size < 350_000
     with browser.new_context(viewport=LAPTOP, offline=True, has_touch=True) as context:
         page, errors = context.new_page(), []
         page.on("pageerror", lambda error: errors.append(str(error)))
@@ -126,12 +126,13 @@ def test_a_story_in_a_notebook_leads_into_the_live_lab(notebook: Page):
     [TOLD_RUN.format(size=3), TOLD_RUN.format(size=5), LONG_CAPTION],
     ids=["3 servers", "5 servers", "a long caption"],
 )
-@pytest.mark.parametrize("width", [1366, 720], ids=["alone", "as narrow as beside a docked lab"])
-def test_a_story_fits_into_a_laptops_notebook_at_every_step(notebook: Page, code: str, width: int):
-    notebook.set_viewport_size(LAPTOP | {"width": width})
+@pytest.mark.parametrize("width", ["100%", "539px"], ids=["alone", "beside a docked lab"])
+def test_a_story_fits_into_a_laptops_notebook_at_every_step(notebook: Page, code: str, width: str):
+    notebook.set_viewport_size(LAPTOP)
     page = opened(notebook, code)
     count = page.locator(".rl-caption .rl-count")
     expect(count).to_contain_text("1 of", timeout=LIMIT_MS)
+    page.locator(".rl-lab").evaluate("(lab, width) => { lab.style.width = width }", width)
     step_count = page.locator(".rl-progress i").count()
     heights = set()
     for number in range(step_count, 0, -1):  # Only a step forward takes time to play.

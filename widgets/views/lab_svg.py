@@ -6,9 +6,9 @@ from widgets.views.commit_plot.state import CommitLinesState
 from widgets.views.log.log_svg import log_svg
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.stores.stores_svg import stores_svg
-from widgets.views.svg import column, desk, picture, size_of
+from widgets.views.svg import column, desk, size_of
 
-LOG_PX = 560
+LOG_PX = 580
 SMALL_RING = 0.75
 SMALL_LOG_PX = 390
 
@@ -31,8 +31,4 @@ def lab_svg(view: ClusterView, lines: CommitLinesState | None = None) -> str:
 
 def moment_svg(view: ClusterView) -> str:
     """A small picture: the ring, and beside it the ends of the logs."""
-    ring = ring_svg(view)
-    width, height = size_of(ring)
-    scaled_ring = f'<g transform="scale({SMALL_RING:g})">{ring}</g>'
-    small_ring = picture(width * SMALL_RING, height * SMALL_RING, scaled_ring)
-    return desk([small_ring, log_svg(view, SMALL_LOG_PX)])
+    return desk([ring_svg(view, SMALL_RING), log_svg(view, SMALL_LOG_PX)])

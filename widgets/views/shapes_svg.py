@@ -3,13 +3,13 @@
 from html import escape
 
 from widgets.view_data.shapes import OUTLINES, Box, Colour, Disc, Picture, Text
-from widgets.views.svg import BAD, INK, LINE, PANEL, SHADE, SOFT, attributes, box, card, circle
+from widgets.views.svg import ALARM, INK, LINE, PANEL, SHADE, SOFT, attributes, box, card, circle
 
 TEXT_PX = 11
 COLOURS = {
     "ink": INK,
     "soft": SOFT,
-    "bad": BAD,
+    "bad": ALARM,
     "line": LINE,
     "shade": SHADE,
     "paper": PANEL,

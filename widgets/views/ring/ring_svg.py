@@ -57,8 +57,8 @@ GAP = 0.8
 """The extra gap between two sides of a partition, as a share of the gap between two servers."""
 
 
-def ring_svg(view: ClusterView) -> str:
-    """Servers, links, messages in flight, and the majorities."""
+def ring_svg(view: ClusterView, scale: float = 1) -> str:
+    """Servers, links, messages in flight, and the majorities. The title is not scaled."""
     partition_sides = sides(view)
     angles = angles_of(partition_sides)
     seats = {server: on_circle(angle, RADIUS) for server, angle in angles.items()}
@@ -90,7 +90,9 @@ def ring_svg(view: ClusterView) -> str:
     moment = text(8, RING_HEIGHT - 7, f"{view.at_ms:,.0f} ms", fill=SOFT, anchor="start")
     majority = membership_state(view)["majority"]
     shapes = [*lines, *dividers(borders), *discs, *tags, *flights, *captions, moment]
-    return card("Cluster", 400, RING_HEIGHT, *shapes, note=majority and f"majority: {majority}")
+    drawing = f'<g transform="scale({scale:g})">{"".join(shapes)}</g>'
+    note = majority and f"majority: {majority}"
+    return card("Cluster", 400 * scale, RING_HEIGHT * scale, drawing, note=note)
 
 
 def angles_of(groups: list[list[ServerId]]) -> dict[ServerId, float]:

@@ -124,6 +124,7 @@ def test_the_explanation_of_a_mistake_does_not_cover_the_command(notebook: Page)
     imports = "from raftcore import Cluster\nfrom widgets import Lab"
     opened(notebook, imports, "Lab(Cluster(), playing=False).dock()")
     field = notebook.locator(".rl-command").get_by_label("command", exact=True)
+    notebook.set_viewport_size({"width": 1100, "height": 657})  # too narrow for the whole text
     field.fill("SET greeting hello world")
     field.press("Enter")
     explanation = notebook.locator(".rl-command .rl-detail")

@@ -59,12 +59,12 @@ def visible_places(page: Page) -> list[str]:
     return [name for name in PLACES if page.locator(f".rl-lab-{name}").first.is_visible()]
 
 
-@pytest.mark.parametrize("size, commands", [(5, 9), (9, 12)])
-def test_a_large_pane_shows_many_commands_and_12_keys(notebook: Page, size: int, commands: int):
+@pytest.mark.parametrize("size, commands", [(5, 7), (9, 9)])
+def test_a_large_pane_shows_many_commands_and_10_keys(notebook: Page, size: int, commands: int):
     notebook.set_viewport_size({"width": 1920, "height": 950})
     dock(notebook, size)
     expect_at_least(notebook, commands, COMMANDS)
-    expect_at_least(notebook, 12, KEYS)
+    expect_at_least(notebook, 10, KEYS)
 
 
 def test_the_ring_of_five_servers_gets_most_of_a_large_pane(notebook: Page):

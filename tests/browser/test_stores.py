@@ -279,7 +279,7 @@ def test_compared_runs_show_their_stores_below_the_logs_while_there_is_room(note
     stores = notebook.locator(".rl-kv:visible")
     expect(stores).to_have_count(2, timeout=LIMIT_MS)
     expect(notebook.locator(".rl-log:visible")).to_have_count(2)
-    expect(notebook.locator("[data-do=compare-stores]")).to_be_hidden()
+    expect(notebook.locator("[data-do=compare-stores]")).to_have_attribute("aria-pressed", "true")
     screen.check("both parts")
     assert not screen.defects, screen.report()
 

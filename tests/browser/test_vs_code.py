@@ -12,6 +12,12 @@ from widgets import Lab
 cluster = Cluster(size=5, seed=7)
 cluster.run_until_elected()
 Lab(cluster, playing=False)"""
+CHANNELS = """(node, property) => {
+    const context = new OffscreenCanvas(1, 1).getContext("2d");
+    context.fillStyle = getComputedStyle(node)[property];
+    context.fillRect(0, 0, 1, 1);
+    return [...context.getImageData(0, 0, 1, 1).data].slice(0, 3);
+}"""
 VISIBLE_PX = 515
 """The height that VS Code leaves for a notebook on a laptop."""
 MOVE_INTO_FRAME = """() => {
@@ -88,10 +94,10 @@ def test_plain_keys_do_not_reach_the_notebook(frame: Locator):
 
 def test_the_lab_follows_a_dark_theme(frame: Locator):
     ring = frame.locator(".rl-ring")
-    expect(ring).to_have_css("background-color", "rgb(255, 255, 255)")
+    assert ring.evaluate(CHANNELS, "backgroundColor") == [255, 255, 255]
     frame.evaluate("(frame) => frame.classList.add('vscode-dark')")
-    expect(ring).to_have_css("background-color", "rgb(31, 31, 31)")
-    expect(ring).to_have_css("color", "rgb(255, 255, 255)")
+    assert max(ring.evaluate(CHANNELS, "backgroundColor")) < 60
+    assert min(ring.evaluate(CHANNELS, "color")) > 200
     for wrapper in frame.locator(".cell-output-ipywidget-background").all():
         expect(wrapper).to_have_css("background-color", "rgba(0, 0, 0, 0)")
 

@@ -137,7 +137,8 @@ def test_the_logs_name_what_is_out_of_view(notebook: Page):
     cells = [cell for row in logs["rows"].values() for cell in row["cells"]]
     assert sum("conflict" in cell for cell in cells) == 2
     assert sum("snapshot" in cell for cell in cells) == 1
-    assert any(line["gap"] for line in logs["allLines"])
+    assert any(line["isDashed"] for line in logs["allLines"])
+    assert "not listed" in logs["omission"]
     check_fork(screen)
     assert not screen.defects, screen.report()
 
@@ -173,7 +174,7 @@ PLANTED = [
     ("log", f"{ENTRY} > div", "node.textContent = '7'"),
     ("log", "[data-line='8'] b", "node.textContent = 'ale'"),
     ("log", "[data-line='8'] i", "node.textContent = 'term 7'"),
-    ("log", "[data-line='7'] em", "node.textContent = '#8 is a no-op'"),
+    ("log", ".rl-omission", "node.textContent = '#8 is a no-op'"),
     ("log", "[data-log=S1] .rl-row-note", "node.textContent = 'from 3'"),
     ("log", "[data-column='8'] span", "node.textContent = '7'"),
     ("log", ENTRY, "node.style.visibility = 'hidden'"),

@@ -19,7 +19,7 @@ export class LogKey {
   marks = html("small", { class: "rl-key" });
   omission = html("small", { class: "rl-omission" });
   hint = html("small", { class: "rl-band-hint" });
-  line = html("div", {}, this.marks, this.omission, this.hint);
+  line = html("div", {}, this.marks, this.hint, this.omission);
 
   /** @param {LogLayout} layout @param {string} omission */
   update(layout, omission) {

@@ -18,27 +18,34 @@ SHADE = translucent(SLATE, 10)
 GRID = translucent(SLATE, 18)
 FAINT = translucent(SLATE, 36)
 
-# A figure has several SVGs, of which the first has its background.
-_CLEAR_SVG = f'.main-svg[style*="{CLEAR}"]'
-_FIGURE = f":is(.rl-live-plot, .jp-OutputArea) :is({_CLEAR_SVG}, {_CLEAR_SVG} ~ svg)"
-_QUIET_TEXT = ':is([class$="tick"] > *, [class$="title"]:not(.gtitle), .annotation-text)'
+_QUIET_TEXT = ':is([class$="tick"] > *, [class$="title"]:not(.gtitle))'
 
 
-def _rule(element: str, paint: str, colour: str, variable: str) -> str:
+def _rule(element: str, paint: str, colour: str, name: str) -> str:
+    """A rule that replaces this colour with the theme's colour of this name, if it may."""
     red, green, blue = bytes.fromhex(colour.removeprefix("#"))
-    selector = f'{_FIGURE} {element}[style*="{paint}: rgb({red}, {green}, {blue})"]'
-    return f"{selector} {{ {paint}: var({variable}) !important; }}\n"
+    selector = f'.main-svg {element}[style*="{paint}: rgb({red}, {green}, {blue})"]'
+    return f"{selector} {{ {paint}: var(--rl-figure-{name}, {colour}) !important; }}\n"
 
 
-THEME_STYLE = "".join(
+# A figure with a background of its own keeps its colours. If a selector tested the `style` of an
+# ancestor instead, the browser would restyle the children of each shape that a lab moves.
+THEME_STYLE = f"""
+:is(.rl-live-plot, .jp-OutputArea) .svg-container:has(> .main-svg[style*="{CLEAR}"]) {{
+  --rl-figure-ink: var(--rl-ink);
+  --rl-figure-soft: var(--rl-soft);
+  --rl-figure-alarm: var(--rl-alarm);
+  --rl-figure-panel: var(--rl-panel);
+}}
+""" + "".join(
     [
-        _rule("", "fill", INK, "--rl-ink"),
-        _rule("", "stroke", INK, "--rl-ink"),
-        _rule("", "fill", SOFT, "--rl-soft"),
-        _rule("text", "fill", RED, "--rl-alarm"),
-        _rule("", "fill", PAPER, "--rl-panel"),
+        _rule("", "fill", INK, "ink"),
+        _rule("", "stroke", INK, "ink"),
+        _rule("", "fill", SOFT, "soft"),
+        _rule("", "stroke", SOFT, "soft"),
+        _rule("text", "fill", RED, "alarm"),
+        _rule("", "fill", PAPER, "panel"),
         # These have no colour of their own, so that `font_color` changes them too.
-        _rule(_QUIET_TEXT, "fill", INK, "--rl-soft"),
-        f'{_FIGURE} .annotation-text [style*="bold"] {{ fill: var(--rl-ink); }}\n',
+        _rule(_QUIET_TEXT, "fill", INK, "soft"),
     ]
 )

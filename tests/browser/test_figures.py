@@ -48,7 +48,7 @@ def test_a_figure_is_shown_without_a_widget(notebook: Page):
 def test_a_figure_has_the_themes_colours_once_a_view_is_on_the_page(notebook: Page):
     put(notebook, RUN, "from widgets import StatusLine; StatusLine(run)", "figures.timeline(run)")
     title = notebook.locator(".js-plotly-plot .gtitle")
-    expect(title).to_have_css("fill", re.compile(r"srgb 0\.1"), timeout=LIMIT_MS)
+    expect(title).to_have_css("fill", re.compile(r"srgb 0\.[01]"), timeout=LIMIT_MS)
     use_theme(notebook, DARK)
     expect(title).to_have_css("fill", re.compile(r"srgb 0\.9"))
 

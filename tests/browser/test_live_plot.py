@@ -81,10 +81,10 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
     tops = plot.evaluate(TITLE_TOPS)
     assert tops[1] < tops[2], "the title of the empty stores is in their place"
-    plot.evaluate("(view) => view.style.setProperty('--rl-ink', 'rgb(1, 2, 3)')")
+    plot.evaluate("(view) => view.style.setProperty('--rl-soft', 'rgb(1, 2, 3)')")
     commit_bar = plot.locator(".x3y3 .barlayer .point path[style*='fill-opacity: 1']").last
     expect(commit_bar).to_have_css("fill", "rgb(1, 2, 3)")
-    plot.evaluate("(view) => view.style.removeProperty('--rl-ink')")
+    plot.evaluate("(view) => view.style.removeProperty('--rl-soft')")
     wait_until(page, lambda: "S1, index 1, term 1" in hover_over_first_entry(plot))
 
     area = plot.locator(".xy > .nsewdrag").bounding_box()

@@ -499,13 +499,13 @@ def test_without_plotly_a_function_is_drawn_as_plain_lines(
     wait_until(lambda: plot.state)
     picture = ET.fromstring(plot.state["figure"])
     assert {"a < b", "-3", "-1", "1,300 ms"} <= set(picture.itertext())
-    [line] = picture.findall("{*}path")
+    [line] = picture.findall(".//{*}path")
     assert line.attrib["d"].startswith("M24")  # after the gap
     with pytest.raises(ModuleNotFoundError, match="needs plotly"):
         _ = plot.data
     commits = LivePlot(cluster, "commit_index")
     wait_until(lambda: commits.state)
-    paths = ET.fromstring(commits.state["figure"]).findall("{*}path")
+    paths = ET.fromstring(commits.state["figure"]).findall(".//{*}path[@stroke]")
     assert len(paths) == 4, "a line for each server, and the leader's"
 
 

@@ -42,7 +42,10 @@ function row(left, right = left) {
   return [left, right];
 }
 
-/** Below the ring, the logs get the whole width. Otherwise the stores do. @param {ViewName[]} chosen */
+/**
+ * Below the ring, the logs get the whole width. Otherwise the stores do.
+ * @param {ViewName[]} chosen
+ */
 function threeViews(chosen) {
   const bottom = chosen.includes("ring") && chosen.includes("logs") ? "logs" : "stores";
   const top = COLUMN_ORDER.filter((name) => chosen.includes(name) && name !== bottom);
@@ -58,7 +61,10 @@ function rowAbovePanel({ chosen, preferred, hasAnswer, isComparing }) {
   return row(left, right);
 }
 
-/** The views on the left, and a panel, an answer or the other run on the right. @param {Situation} situation */
+/**
+ * The views on the left, and a panel, an answer or the other run on the right.
+ * @param {Situation} situation
+ */
 function twoColumns(situation) {
   const { panel, hasAnswer, isComparing } = situation;
   const views = columnOfViews(situation);
@@ -80,7 +86,7 @@ function columnOfViews({ chosen, preferred, isComparing, isTall }) {
   const [first, ...others] = views;
   const lower = keep(1, others, preferred);
   const pair = others.filter((name) => name !== "plot");
-  return isTall && pair.includes(lower[0]) ? [first, ...pair] : [first, ...lower];
+  return isTall && lower[0] !== "plot" ? [first, ...pair] : [first, ...lower];
 }
 
 /**

@@ -39,12 +39,18 @@ export function chooseViews(grid, names) {
   for (const name of VIEWS) grid.classList.toggle(`rl-without-${name}`, !names.includes(name));
 }
 
-/** Gives this view a place, even if not all chosen ones have one. @param {Element} grid @param {ViewName} name */
+/**
+ * Gives this view a place, even if not all chosen ones have one.
+ * @param {Element} grid @param {ViewName} name
+ */
 export function preferView(grid, name) {
   setAttributes(grid, { "data-preferred": name });
 }
 
-/** Whether the views are stacked, as on a phone, and the grid has no columns. @param {Element} grid */
+/**
+ * Whether the views are stacked, as on a phone, and the grid has no columns.
+ * @param {Element} grid
+ */
 export function isStacked(grid) {
   return getComputedStyle(grid).getPropertyValue("--left") === "";
 }

@@ -123,7 +123,10 @@ class Splitter {
   }
 }
 
-/** Adds the splitters to the grid. Returns a function that removes them. @param {HTMLElement} grid */
+/**
+ * Adds the splitters to the grid. Returns a function that removes them.
+ * @param {HTMLElement} grid
+ */
 export function addSplitters(grid) {
   const splitters = AXES.map((axis) => new Splitter(grid, axis));
   return () => {

@@ -43,7 +43,7 @@ export const UNLISTED_BETWEEN = (fields) => `${fields.count} in between not list
 /** @param {{ count: unknown, noun: unknown }} fields */
 export const UNLISTED_KIND = (fields) => `${fields.count} ${fields.noun} not listed`;
 /** @type {Record<string, string>} */
-export const UNUSUAL_NOUNS = {"red": ["red entry", "red entries"], "repeat": ["repeat", "repeats"], "conflict": ["conflict", "conflicts"]};
+export const UNUSUAL_KINDS = {"red entry": "red entries", "repeat": "repeats", "conflict": "conflicts"};
 export const SKIPPED_NOTE = "skipped as a repeat";
 export const RETRY = "retry";
 /** @param {{ index: unknown, term: unknown }} fields */

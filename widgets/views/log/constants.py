@@ -50,12 +50,8 @@ ONE_UNLISTED = "#{index} not listed"
 SEVERAL_UNLISTED = "#{first}–{last} not listed"
 UNLISTED_BETWEEN = "{count} in between not listed"
 UNLISTED_KIND = "{count} {noun} not listed"
-UNUSUAL_NOUNS = {
-    "red": ("red entry", "red entries"),
-    "repeat": ("repeat", "repeats"),
-    "conflict": ("conflict", "conflicts"),
-}
-"""The kinds of entries that are listed before the latest ones, the most important first."""
+UNUSUAL_KINDS = {"red entry": "red entries", "repeat": "repeats", "conflict": "conflicts"}
+"""The entries that are listed before the latest, the most important first, with their plurals."""
 SKIPPED_NOTE = "skipped as a repeat"
 RETRY = "retry"
 RETRY_OF = "retry of #{index} from term {term}"

@@ -4,7 +4,7 @@
 // entries in view first, and then prefers writes, so it may have gaps. To make room for an unusual
 // entry, it cuts long commands rather than listing fewer.
 
-import { RED_FATES, UNUSUAL_NOUNS } from "./constants.js";
+import { RED_FATES, UNUSUAL_KINDS } from "./constants.js";
 import { isBookkeeping, range } from "./log_layout.js";
 import { LOG } from "./texts.js";
 
@@ -30,13 +30,16 @@ export function chooseLines(logLines, anchor) {
 
   const usual = usualOrder(logLines, anchor, inView);
   // Conflicting commands may differ only at their ends, so no ordinary line cuts them.
-  const hasConflict = [...chosen].some(({ index }) => logLines.at(index).length > 1);
-  const wantedCount = fitWhole && hasConflict ? 0 : countStarted(logLines, usual);
+  const keptWhole = [...chosen].filter(
+    ({ index }) => fitWhole && (index === anchor || logLines.at(index).length > 1),
+  );
+  const mostLines = listRows - logLines.rowsOf(keptWhole) + keptWhole.length;
+  const wantedCount = Math.min(countStarted(logLines, usual), mostLines);
   for (const line of usual.filter((line) => !unusual.includes(line))) {
     if (chosen.size >= wantedCount && logLines.rowsOf(chosen) >= listRows) break;
     chosen.add(line);
   }
-  return shareRows(logLines, [...chosen]);
+  return shareRows(logLines, [...new Set([...keptWhole, ...chosen])]);
 }
 
 /**
@@ -64,9 +67,9 @@ function linesInView(logLines) {
   return logLines.layout.columns.flatMap(({ index }) => logLines.at(index)).reverse();
 }
 
-/** A key of UNUSUAL_NOUNS, or "". @param {LogLines} logLines @param {Line} line */
+/** A key of UNUSUAL_KINDS, or "". @param {LogLines} logLines @param {Line} line */
 function unusualKind(logLines, line) {
-  if (RED_FATES.includes(line.fate)) return "red";
+  if (RED_FATES.includes(line.fate)) return "red entry";
   if (line.isRetry || line.fate === "skipped") return "repeat";
   return isWrite(line) && logLines.at(line.index).length > 1 ? "conflict" : "";
 }
@@ -74,7 +77,7 @@ function unusualKind(logLines, line) {
 /** The unusual lines by kind, with writes first. @param {LogLines} logLines @param {Line[]} lines */
 function unusualLines(logLines, lines) {
   const writesFirst = lines.toSorted((a, b) => Number(isWrite(b)) - Number(isWrite(a)));
-  return Object.keys(UNUSUAL_NOUNS).flatMap((kind) =>
+  return Object.keys(UNUSUAL_KINDS).flatMap((kind) =>
     writesFirst.filter((line) => unusualKind(logLines, line) === kind),
   );
 }

@@ -17,7 +17,7 @@ from widgets.views.log.constants import (
     SEVERAL_UNLISTED,
     UNLISTED_BETWEEN,
     UNLISTED_KIND,
-    UNUSUAL_NOUNS,
+    UNUSUAL_KINDS,
 )
 from widgets.views.log.log_lines import LogLine, request_id
 from widgets.views.log.logs import is_bookkeeping
@@ -34,13 +34,13 @@ class LineChoice:
         }
         writes_first = sorted(candidates, key=is_write)[::-1]  # and of those, the newest first
         self._unusual = [
-            line for kind in UNUSUAL_NOUNS for line in writes_first if self._kind(line) == kind
+            line for kind in UNUSUAL_KINDS for line in writes_first if self._kind(line) == kind
         ]
 
     def _kind(self, line: LogLine) -> str:
-        """A key of UNUSUAL_NOUNS, or ""."""
+        """A key of UNUSUAL_KINDS, or ""."""
         if line.fate in RED_FATES:
-            return "red"
+            return "red entry"
         if line.is_retry or line.fate is Fate.SKIPPED:
             return "repeat"
         return "conflict" if is_write(line) and len(self._lines_by_index[line.index]) > 1 else ""
@@ -61,15 +61,20 @@ class LineChoice:
         usual = self._usual_order(anchor)
         ends = accumulate(map(self._rows_of, usual[:max_rows]))
         # Conflicting commands may differ only at their ends, so no ordinary line cuts them.
-        has_conflict = any(len(self._lines_by_index[line.index]) > 1 for line in chosen)
-        wanted_count = 0 if fit_whole and has_conflict else sum(end <= max_rows for end in ends)
+        kept_whole = [
+            line
+            for line in chosen
+            if fit_whole and (line.index == anchor or len(self._lines_by_index[line.index]) > 1)
+        ]
+        most_lines = max_rows - sum(map(self._rows_of, kept_whole)) + len(kept_whole)
+        wanted_count = min(sum(end <= max_rows for end in ends), most_lines)
         for line in usual:
             if line in self._unusual:
                 continue
             if len(chosen) >= wanted_count and sum(map(self._rows_of, {*chosen, line})) > max_rows:
                 break
             chosen[line] = None
-        return self._shared_rows(list(chosen), max_rows)
+        return self._shared_rows(list(dict.fromkeys([*kept_whole, *chosen])), max_rows)
 
     def _unusual_groups(self) -> Iterator[list[LogLine]]:
         """Lines that are listed together or not at all. The entries that retries name come last."""
@@ -115,8 +120,8 @@ class LineChoice:
         kinds = [self._kind(it) for it in self._unusual if (it.index, it.holders) not in listed]
         if kinds:
             count = kinds.count(kinds[0])
-            one, several = UNUSUAL_NOUNS[kinds[0]]
-            return UNLISTED_KIND.format(count=count, noun=one if count == 1 else several)
+            noun = kinds[0] if count == 1 else UNUSUAL_KINDS[kinds[0]]
+            return UNLISTED_KIND.format(count=count, noun=noun)
         spans = [range(line.index + 1, later.index) for line, later in pairwise(lines)]
         gaps = [span for span in spans if span]
         if len(gaps) > 1:

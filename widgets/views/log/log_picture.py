@@ -165,8 +165,9 @@ class LogPictureLayout:
         """Whether each cell has its command on one line, beside a tab with its term."""
         self._choose_columns()
         self._hovers = [_hover(line) for line in self._lines]
-        is_tall = self.has_commands or self._is_roomy
-        self._row_px = round(2.35 * space.text_px) if is_tall else space.line_px + 1
+        self._row_px = round(2.35 * space.text_px) if self.has_commands else space.line_px + 1
+        if self._is_roomy:
+            self._row_px = round(2 * space.text_px)
         self.command_list = PictureList([], space, VALUE_LINES)
         self.picture = self._draw()
 

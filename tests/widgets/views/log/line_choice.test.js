@@ -101,7 +101,7 @@ test("unusual entries never make the list shorter, and it has the newest entry",
     const usedRows = lines.reduce((total, { rows }) => total + rows, 0);
     assert.ok(usedRows <= layout.listRows, `seed ${seed}`);
     const conflicts = lines.filter(({ index }) => logLines.at(index).length > 1);
-    const isWhole = ({ parts: [, value] }) => value.join("") !== "";
+    const isWhole = (line) => line.parts[1].join("") !== "";
     if (conflicts.length && conflicts.every(isWhole)) continue; // They are not cut for others.
     let [rows, count] = [0, 0];
     for (let index = layout.state.newest; index >= 1; index--)

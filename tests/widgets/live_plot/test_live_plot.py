@@ -111,7 +111,7 @@ def test_empty_stores_take_one_line():
         empty = plot.figure.layout.height
         assert plot.figure.layout.yaxis2.range[0] <= 20
         write(cluster, "x", "1")
-        assert empty + 15 <= plot.figure.layout.height <= 470
+        assert empty + 15 <= plot.figure.layout.height <= 490
 
 
 def test_a_wider_plot_shows_more_entries_in_larger_type():

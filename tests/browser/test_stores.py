@@ -170,8 +170,8 @@ def lines_docked_and_maximised(notebook: Page, size: Size) -> list[int]:
 def test_a_larger_or_maximised_lab_has_room_for_no_fewer_keys(notebook: Page):
     docked, maximised = lines_docked_and_maximised(notebook, LAPTOP)
     large, large_maximised = lines_docked_and_maximised(notebook, LARGE)
-    assert min(maximised, large) >= docked
-    assert large_maximised >= large
+    # On a large screen, Maximise spends some of the room on larger text.
+    assert min(maximised, large, large_maximised) >= docked
 
 
 def test_a_narrow_table_has_a_whole_placeholder_and_wraps_keys_at_separators(

@@ -135,10 +135,15 @@ def test_long_dicts_show_their_differing_fields(change, briefs):
     assert set(briefs) <= {"".join(part for part, _ in text.parts) for text in texts}
 
 
-@pytest.mark.parametrize(
-    "other", [dict(reversed(FLIGHT.items())), json.dumps(FLIGHT), {}, [FLIGHT], "text", "{text"]
-)
-def test_values_stay_whole_unless_they_are_records_with_different_fields(other):
+@pytest.mark.parametrize("other", [{}, [1], "text", "{text"])
+def test_a_record_beside_another_kind_of_value_keeps_all_its_fields(other):
+    record, value = key_row("k", stores_with(encode_value(FLIGHT), encode_value(other)))["values"]
+    assert "".join(record["brief_parts"]) == "to: Lisbon, gate: A4, crew.pilot: Ada, crew.size: 1"
+    assert "".join(value["brief_parts"]) == value["label"]
+
+
+@pytest.mark.parametrize("other", [dict(reversed(FLIGHT.items())), json.dumps(FLIGHT)])
+def test_different_records_with_equal_fields_stay_whole(other):
     row = key_row("k", stores_with(encode_value(FLIGHT), encode_value(other)))
     assert all("".join(value["parts"]) == value["label"] for value in row["values"])
     assert not any(value["brief_parts"] for value in row["values"])

@@ -61,7 +61,7 @@ def page(notebook: Page) -> Iterator[Page]:
 def test_marks_can_be_seen_and_no_view_loses_its_fills(page: Page):
     for mark in MARKS:
         page.locator(mark).first.wait_for(timeout=LIMIT_MS)
-    nodes = page.locator(".rl-lab .rl-view *")
+    nodes = page.locator(".rl-lab .rl-view :not([type=range])")  # The browser paints sliders.
     usual_count = nodes.evaluate_all(FILLED_NODES)
     for theme, scheme in ((LIGHT, "dark"), (DARK, "light")):
         use_theme(page, theme)

@@ -13,6 +13,7 @@ from nbformat import NotebookNode
 from nbformat.v4 import new_code_cell, new_notebook
 from playwright.sync_api import Browser, Page, expect
 
+from widgets.palette import DARK, LIGHT
 from widgets.views.static_output import NO_KERNEL_TEXT
 
 LIMIT_MS = 60_000
@@ -77,7 +78,7 @@ def test_each_figure_is_drawn_without_a_network_by_the_renderer_that_the_documen
         expect(figures).to_have_count(3, timeout=LIMIT_MS)
         for number, words in enumerate(("leader · term 1", "term", "no-op")):
             expect(figures.nth(number)).to_contain_text(words, timeout=LIMIT_MS)
-        assert corner_of_picture(page) == [255, 255, 255]
+        assert corner_of_picture(page) == list(bytes.fromhex(LIGHT.desk[1:]))
 
 
 def test_a_static_picture_has_the_background_of_the_dark_theme(
@@ -88,7 +89,7 @@ def test_a_static_picture_has_the_background_of_the_dark_theme(
     with browser.new_context(offline=True) as context:
         page = context.new_page()
         page.goto((tmp_path / "book.html").as_uri(), wait_until="commit")
-        assert corner_of_picture(page) == [17, 17, 17]
+        assert corner_of_picture(page) == list(bytes.fromhex(DARK.desk[1:]))
 
 
 def test_the_static_picture_of_a_closed_lab_shows_its_last_moment(executed: NotebookNode) -> None:

@@ -423,7 +423,7 @@ def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
         expect(cell).to_be_in_viewport(ratio=0.99)
         assert cell.evaluate("cell => cell.scrollWidth <= cell.clientWidth")
     newest.click()
-    expect(page.locator(".rl-log .rl-detail")).to_contain_text("SET total second")
+    expect(page.locator(".rl-log .rl-detail:popover-open")).to_contain_text("SET total second")
     page.keyboard.press("Escape")
     stores.get_by_role("button", name="differs").click()
     expect(stores.get_by_role("listitem")).to_have_count(1)

@@ -78,7 +78,7 @@ def card(title: str, width: float, height: float, *shapes: str, note: str = "") 
     """
     heading = f'<tspan font-weight="700">{escape(title)}</tspan>'
     if note:
-        heading += f'<tspan dx="8" font-size="11" fill="{SOFT}">{escape(note)}</tspan>'
+        heading += f' <tspan dx="4" font-size="11" fill="{SOFT}">{escape(note)}</tspan>'
     return picture(
         width,
         TITLE_PX + height,

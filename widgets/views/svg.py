@@ -18,10 +18,8 @@ LINE = LIGHT.line
 SHADE = LIGHT.shade
 PANEL = LIGHT.panel
 DESK = LIGHT.desk
-ACCENT = LIGHT.accent
 BAD = LIGHT.bad
 ALARM = LIGHT.alarm
-GOOD = LIGHT.good
 IN_THE_DARK = dict(zip(LIGHT.all_colours(), DARK.all_colours(), strict=True))
 """The dark theme's replacement for each colour of the light theme."""
 

@@ -29,6 +29,10 @@ test("a line has a gap while its server is down", () => {
   assert.equal(stepPath(STEPS, 50, same, same), "M0 0H10V2H20M30 0H40V7H50");
 });
 
+test("the area below a line rises from the floor, and has the line's gaps", () => {
+  assert.equal(stepPath(STEPS, 50, same, same, 9), "M0 9V0H10V2H20V9M30 9V0H40V7H50V9");
+});
+
 test("a window begins with the step before it, and its axis covers only its own steps", () => {
   assert.deepEqual(stepsBetween(STEPS, 15, 35), STEPS.slice(1, 4));
   assert.deepEqual(indexRange([STEPS], 2000, 3000), [7, 10]);

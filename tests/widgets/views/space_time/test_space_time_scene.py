@@ -30,6 +30,20 @@ def test_each_message_lasts_until_it_is_delivered_or_lost(kind: type):
         assert bool(flight.why_lost) == (kind is MessageDropped)
 
 
+def test_a_message_has_the_term_of_its_sender_unless_a_client_is_involved():
+    cluster = Cluster(size=3, seed=1)
+    cluster.crash(cluster.run_until_elected())
+    cluster.client("C1").set("x", 1)
+    flights = flights_of(cluster).values()
+    assert {flight.term for flight in flights} >= {0, 1, 2}
+    for flight in flights:
+        if "C1" in (flight.source, flight.target):
+            assert flight.term == 0
+        else:
+            sender = cluster.trace.view_after(flight.sent_at + 1).servers[flight.source]
+            assert flight.term == sender.current_term
+
+
 def test_a_message_that_was_held_ends_when_it_is_released():
     cluster = Cluster(size=3, seed=1)
     run_until_view(cluster, lambda view: view.messages)

@@ -8,8 +8,8 @@ import { WORDING } from "./texts.js";
 /** @import { LogLayout } from "./log_layout.js" */
 
 /** The room for a sample of a mark, and the room between two parts. The style sheet has both. */
-const SAMPLE_PX = 15;
-const GAP_PX = 8;
+const SAMPLE_PX = 14;
+const GAP_PX = 7;
 /** The share of the line that the slider takes while the logs scroll. */
 const SLIDER_SHARE = 0.3;
 /** Full logs keep this much for a remark, or parts of the key would come and go with each one. */

@@ -547,19 +547,17 @@ class LogPictureLayout:
 
     def _list_above_notes(self, legend: str, top: float) -> PictureList:
         """The list that fits between `top` and the notes, leaving room for those on omissions."""
-        for unlisted in ("", LONGEST_OMISSION):
-            # To reserve room for these notes, assume that only one line will be listed.
-            notes = self._notes(self._listable_lines[:1], unlisted, legend, 0)
-            notes_px = self._space.line_px * len(notes)
-            room = self._space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
-            command_list = self._list_within(room)
-            if not command_list.omission:
-                break
+        command_list = self._list_within(legend, top, "")
+        if command_list.omission:
+            return self._list_within(legend, top, LONGEST_OMISSION)
         return command_list
 
-    def _list_within(self, room: int) -> PictureList:
+    def _list_within(self, legend: str, top: float, unlisted: str) -> PictureList:
         space = self._space
         lines = self._listable_lines
+        # To reserve room for the notes on omissions, assume that only one line will be listed.
+        notes_px = space.line_px * len(self._notes(lines[:1], unlisted, legend, 0))
+        room = space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
         command_list = PictureList(lines, space, VALUE_LINES)
         if self._chosen_indexes:
             if space.height_px is not None:

@@ -88,9 +88,10 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     wait_until(page, lambda: "S1, index 1, term 1" in hover_over_first_entry(plot))
 
     area = plot.locator(".xy > .nsewdrag").bounding_box()
-    page.mouse.move(area["x"] + 50, area["y"] + 50)
+    # The zoom begins well after the last commit. With that in view, the lines would end early.
+    page.mouse.move(area["x"] + 100, area["y"] + 50)
     page.mouse.down()
-    page.mouse.move(area["x"] + 150, area["y"] + 50, steps=5)
+    page.mouse.move(area["x"] + 200, area["y"] + 50, steps=5)
     page.mouse.up()
     wait_until(page, lambda: time_shown(plot)[1] < 1_500)
     zoomed = time_shown(plot)

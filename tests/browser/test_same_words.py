@@ -130,7 +130,8 @@ def test_commit_plots(page: Page, scene):
     assert words(whole_run) == (live_words - {"//", "skipped"}) | grey_note
     lanes = set(read(page, ".rl-lane-name, .rl-lane-index"))
     assert lanes <= set(picture) & set(live_figure) & set(whole_run)
-    assert set(read(page, "#view .rl-heading > *, #view [text-anchor=middle] text")) <= set(picture)
+    assert " ".join(read(page, "#view .rl-heading > *")) in picture
+    assert set(read(page, "#view [text-anchor=middle] text")) <= set(picture)
 
 
 def test_a_zoomed_figure_has_true_ticks_and_a_unit_in_its_hover_texts(page: Page):

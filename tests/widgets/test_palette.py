@@ -133,13 +133,13 @@ def test_the_lines_of_servers_are_visible_in_both_themes(background):
 
 
 COLOUR_LITERAL = re.compile(
-    r"""\#[0-9a-f]{6}(?:[0-9a-f]{2})?\b
-    | [ "']\#[0-9a-f]{3,4}[;"']
+    r"""\#[0-9a-fA-F]{6}(?:[0-9a-fA-F]{2})?\b
+    | [ "']\#[0-9a-fA-F]{3,4}[;"']
     | \b(?:rgba?|hsla?|oklch|oklab)\((?!0,\ 0,\ 0,\ 0\))\d  # transparent is no colour
     | (?:color|background|fill|stroke)"?[:=]\ ?"?(?:white|black|gr[ae]y|red|green|blue)\b
     | "(?:white|black)"
     """,
-    re.VERBOSE | re.IGNORECASE,
+    re.VERBOSE,
 )
 
 

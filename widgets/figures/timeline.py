@@ -17,6 +17,7 @@ from raftcore.recording import Recording
 from raftcore.trace.run import Run
 from raftcore.vocabulary.basic_types import Term
 from raftcore.vocabulary.public import public_function
+from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from widgets.figure_colours import CLEAR, FAINT, INK, RED, SOFT
 from widgets.figures.canvas import (
     BAR_LABEL,
@@ -63,7 +64,8 @@ MARKERS = {
     "given up": {"size": 7, "color": RED, "symbol": "diamond-open"},
     "waiting": {"size": 7, "color": SOFT, "symbol": "triangle-up-open"},
 }
-PANEL_PX = 92
+MIN_PANEL_PX = 92
+PANEL_PX_PER_SERVER = 14
 GAP_PX = 16
 STRETCH = 1.75
 """How much taller the lanes are than the lab's."""
@@ -125,7 +127,8 @@ def timeline(run: Run) -> Figure:
     # The main y axis has the drawing's units, of STRETCH pixels each. It spans the panels too, so
     # that the bands of faults continue behind them.
     axis_top = -FAULTS if any(bar.look == "fault" for bar in drawing.bars) else 0
-    axis_end = lanes_end + LANE + len(panel_titles) * (GAP_PX + PANEL_PX) / STRETCH
+    panel_px = panel_height_px(series)
+    axis_end = lanes_end + LANE + len(panel_titles) * (GAP_PX + panel_px) / STRETCH
     height_px = STRETCH * (axis_end - axis_top)
     bars = list(figure_bars((bar for bar in drawing.bars if bar.top < lanes_end), axis_end))
     figure = canvas(
@@ -157,14 +160,19 @@ def timeline(run: Run) -> Figure:
     )
     figure.layout.height = figure.layout.margin.t + height_px + figure.layout.margin.b
     for place, title in enumerate(panel_titles):
-        bottom_px = (len(panel_titles) - 1 - place) * (GAP_PX + PANEL_PX)
-        domain = [bottom_px / height_px, (bottom_px + PANEL_PX) / height_px]
+        bottom_px = (len(panel_titles) - 1 - place) * (GAP_PX + panel_px)
+        domain = [bottom_px / height_px, (bottom_px + panel_px) / height_px]
         figure.layout[f"yaxis{place + 2}"] = {
             "title": title,
             "domain": domain,
             "rangemode": "tozero",
         }
     return figure
+
+
+def panel_height_px(series: TimelineSeries) -> float:
+    """A small cluster's panels grow with it, so that the end of each line has room for a name."""
+    return max(MIN_PANEL_PX, PANEL_PX_PER_SERVER * min(len(series.servers), SMALL_CLUSTER))
 
 
 def figure_bars(bars: Iterable[Bar], axis_end: float) -> Iterator[Bar]:
@@ -314,7 +322,7 @@ def commit_traces(
     """Each server's commit index, in the style of the figure `commit_index`."""
     lines = {name: step_line(steps, end_ms) for name, steps in commit_steps(series, end_ms).items()}
     high = max(highest_commit(series), 1)
-    labels = server_labels(lines, (0, high), high / PANEL_PX)
+    labels = server_labels(lines, (0, high), high / panel_height_px(series))
     rings = restart_rings(lines)
     for trace in (*server_traces(lines, lines[leader] if leader else []), rings, labels):
         yield go.Scatter(

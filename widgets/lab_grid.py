@@ -42,7 +42,7 @@ FEW_SERVERS = 6
 """The logs of this many servers leave most of a high grid to the ring and the plot."""
 
 
-def check_views(views: Iterable[str] | None) -> tuple[str, ...]:
+def check_views(views: object) -> tuple[str, ...]:
     """Return the names in a lab's argument `views`, in the lab's order. Raises ConfigError.
 
     >>> check_views(["logs", "ring"])

@@ -52,10 +52,10 @@ def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
     assert lab.locator(".rl-lab img").count() == 0
 
     requests, wide = lab.locator(".rl-requests"), "W" * 60
-    height = requests.evaluate("node => node.offsetHeight")
+    height = lab.locator(".rl-command").evaluate("node => node.offsetHeight")
     submit(lab, wide, wide)
     expect(requests.locator("div").first).to_contain_text("W… → ok", timeout=LIMIT_MS)
-    assert requests.evaluate("node => node.offsetHeight") == height
+    assert lab.locator(".rl-command").evaluate("node => node.offsetHeight") == height
     requests.locator("span").first.click()
     expect(lab.locator(".rl-detail:visible")).to_contain_text(f"SET {wide} {wide}")
     lab.keyboard.press("Escape")

@@ -234,7 +234,7 @@ class StaticPlot:
 
     def _paths(self) -> Iterator[str]:
         """The servers' lines, the leaders' coloured ones over them, and a ring at each restart."""
-        lines = [(line["commits"], SERVER_LINE, 1) for line in self._lines["lines"]]
+        lines = [(line["commits"], SERVER_LINE, 1.0) for line in self._lines["lines"]]
         lines += [
             (leader["commits"], term_line_colour(leader["term"]), 2.25)
             for leader in self._lines["leader_lines"]

@@ -18,10 +18,8 @@ LINE = LIGHT.line
 SHADE = LIGHT.shade
 PANEL = LIGHT.panel
 DESK = LIGHT.desk
-ACCENT = LIGHT.accent
 BAD = LIGHT.bad
 ALARM = LIGHT.alarm
-GOOD = LIGHT.good
 IN_THE_DARK = dict(zip(LIGHT.all_colours(), DARK.all_colours(), strict=True))
 """The dark theme's replacement for each colour of the light theme."""
 
@@ -78,7 +76,7 @@ def card(title: str, width: float, height: float, *shapes: str, note: str = "") 
     """
     heading = f'<tspan font-weight="700">{escape(title)}</tspan>'
     if note:
-        heading += f'<tspan dx="8" font-size="11" fill="{SOFT}">{escape(note)}</tspan>'
+        heading += f' <tspan dx="4" font-size="11" fill="{SOFT}">{escape(note)}</tspan>'
     return picture(
         width,
         TITLE_PX + height,

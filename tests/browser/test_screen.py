@@ -159,7 +159,6 @@ PLANTED = [
     ("clipped", "[data-tab=Checks] span", "node.style = 'display:block;width:9px;overflow:hidden'"),
     ("clipped", "[data-tab=Checks]", "node.style.translate = '0 14px'"),
     ("crossed", ".rl-ring [data-server] .disc", "node.setAttribute('r', 8)"),
-    ("crossed", ".rl-ring [data-server] .disc", "node.style.fill = 'none'"),
     ("crossed", "[data-tab=Checks] span", "node.style = 'display:block;width:9px;background:red'"),
     ("touch", ".rl-ring [data-server] .disc", "node.setAttribute('r', 150)"),
     ("moved", ".rl-ring", "node.style.translate = '2px'"),

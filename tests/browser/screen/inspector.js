@@ -9,6 +9,8 @@ const ANSWER_LIMIT_MS = 20_000;
 const INK = 0.85;
 /** These lie above the lab on purpose, with a background of their own. */
 const OVERLAYS = ":popover-open, .rl-notice";
+/** The settings may end in an ellipsis, since the menu More lists them all. */
+const SHORTENED = ".rl-playback .rl-settings";
 /** The timeline's cursor and its faint shading of faults cross all lanes on purpose. */
 const ACROSS_LANES = ".rl-timeline-cursor, .rl-timeline rect[y='0'][fill-opacity]";
 
@@ -127,9 +129,9 @@ function* textDefects(lab) {
     lab,
     "select, input[type=text], input[type=number], input[placeholder]",
   ).map((field) => ({ name: describe(field, field.value), size: fontPx(field) }));
-  for (const { name, size, isClipped } of [...lines, ...fields]) {
+  for (const { node, name, size, isClipped } of [...lines, ...fields]) {
     if (size < SMALLEST_FONT_PX - 0.05) yield `small: ${name} has ${size.toFixed(1)} px`;
-    if (isClipped) yield `clipped: ${name}`;
+    if (isClipped && !node.parentElement.closest(SHORTENED)) yield `clipped: ${name}`;
   }
   for (const [one, other] of pairs(lines.filter(({ box }) => hasArea(box)))) {
     if (one.node === other.node || one.layer !== other.layer) continue;

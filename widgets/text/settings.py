@@ -21,7 +21,7 @@ UNITS = {"ms": " ms", "mbps": " Mbit/s"}
 def settings_text(views: Sequence[ClusterView]) -> str:
     """The unusual settings of one run, or of the left and the right one; "" if there are none."""
     runs = [_unusual_settings(view.config, view.known) for view in views]
-    if len(runs) == 1:
+    if len(set(runs)) == 1:
         return ", ".join(runs[0])
     left, right = runs
     groups = {

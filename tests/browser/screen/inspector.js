@@ -68,7 +68,8 @@ function framesOf(element, known) {
   const confines = overflowY !== "visible" || element.matches("button, td, .rl-lab, .rl-log");
   if (confines && display !== "contents") {
     const mayScroll = element.closest(".rl-panel, .rl-keys, .rl-log ol") !== null;
-    const scrolls = mayScroll && ["auto", "scroll"].includes(overflowY);
+    const goesOnInMenu = element.matches(".rl-settings"); // after an ellipsis
+    const scrolls = goesOnInMenu || (mayScroll && ["auto", "scroll"].includes(overflowY));
     frames.unshift({ box: element.getBoundingClientRect(), scrolls });
   }
   known.set(element, frames);

@@ -79,6 +79,8 @@ def test_a_recording_names_its_settings_with_the_extensions_first():
 
 def test_of_two_runs_the_differences_come_first():
     with Lab(Cluster(pre_vote=True, loss=0.1), playing=False) as lab:
+        lab.compare(lab.cluster.fork())
+        assert toolbar_settings(lab) == "pre-vote, loss 0.1"
         lab.compare(Cluster(check_quorum=True, loss=0.1))
         assert toolbar_settings(lab) == "left: pre-vote; right: check-quorum; both: loss 0.1"
 

@@ -9,6 +9,8 @@ const ANSWER_LIMIT_MS = 20_000;
 const INK = 0.85;
 /** These lie above the lab on purpose, with a background of their own. */
 const OVERLAYS = ":popover-open, .rl-notice";
+/** The settings may end in an ellipsis, since the menu More lists them all. */
+const SHORTENED = ".rl-playback .rl-settings";
 /** The timeline's cursor and its faint shading of faults cross all lanes on purpose. */
 const ACROSS_LANES = ".rl-timeline-cursor, .rl-timeline rect[y='0'][fill-opacity]";
 
@@ -68,7 +70,8 @@ function framesOf(element, known) {
   const confines = overflowY !== "visible" || element.matches("button, td, .rl-lab, .rl-log");
   if (confines && display !== "contents") {
     const mayScroll = element.closest(".rl-panel, .rl-keys, .rl-log ol") !== null;
-    const scrolls = mayScroll && ["auto", "scroll"].includes(overflowY);
+    const goesOnInMenu = element.matches(".rl-settings"); // after an ellipsis
+    const scrolls = goesOnInMenu || (mayScroll && ["auto", "scroll"].includes(overflowY));
     frames.unshift({ box: element.getBoundingClientRect(), scrolls });
   }
   known.set(element, frames);
@@ -127,9 +130,9 @@ function* textDefects(lab) {
     lab,
     "select, input[type=text], input[type=number], input[placeholder]",
   ).map((field) => ({ name: describe(field, field.value), size: fontPx(field) }));
-  for (const { name, size, isClipped } of [...lines, ...fields]) {
+  for (const { node, name, size, isClipped } of [...lines, ...fields]) {
     if (size < SMALLEST_FONT_PX - 0.05) yield `small: ${name} has ${size.toFixed(1)} px`;
-    if (isClipped) yield `clipped: ${name}`;
+    if (isClipped && !node.parentElement.closest(SHORTENED)) yield `clipped: ${name}`;
   }
   for (const [one, other] of pairs(lines.filter(({ box }) => hasArea(box)))) {
     if (one.node === other.node || one.layer !== other.layer) continue;

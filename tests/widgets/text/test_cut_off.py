@@ -1,4 +1,4 @@
-"""The words "cut off" say from whom, unless a server is cut off from all others."""
+"""A sentence says from whom a server is "cut off", unless from all. A label means the majority."""
 
 import re
 from itertools import combinations, permutations
@@ -68,6 +68,7 @@ def test_in_the_lanes_of_the_plot(seed: int):
     cluster = with_random_cuts(seed)
     tracker = FaultTracker(cluster.server_ids, cluster.view.config)
     for fault in server_faults(tracker, sides(cluster.view)):
-        for label in fault.labels:
-            if label.startswith("cut off"):
-                check_claim(cluster, {fault.server}, label)
+        if "cut off" in fault.labels:
+            names = cluster.server_ids
+            reachable = [name for name in names if (fault.server, name) not in cluster.view.cut_ms]
+            assert 2 * len(reachable) <= len(names)

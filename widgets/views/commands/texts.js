@@ -29,7 +29,7 @@ export const COMMANDS = {
   },
   invalid: "This is not a valid command.",
   /** @param {string} client */
-  whyWaits: (client) => `Why does ${client} wait?`,
+  whyWaits: (client) => `Why does\n${client} wait?`,
   through: "The server that gets the command first",
   toLeader: {
     text: "to leader",

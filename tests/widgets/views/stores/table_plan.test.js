@@ -80,3 +80,16 @@ test("a key has one line if its values fit, and otherwise gets more", () => {
     hasKeysAbove: false,
   });
 });
+
+test("a sentence is stacked sooner than it makes a row of three lines in a narrow column", () => {
+  const words = ["good", "early", "order", "parcel", "depot", "signed"];
+  for (let seed = 0; seed < 200; seed++) {
+    const below = randomIntegers(seed);
+    let sentence = "";
+    while (sentence.length < 24) sentence += `${words[below(words.length)]} `;
+    const versions = [sentence.slice(0, 24), "new"].map((text) => ["", text]);
+    const plan = new TablePlan();
+    plan.update(stateOf({ [`greeting${below(1000)}`]: versions }), DOCKED_PX);
+    assert.ok(plan.layout.isStacked, sentence);
+  }
+});

@@ -60,7 +60,7 @@ from widgets.play.story_steps import StoryProgress
 from widgets.size_limit import require_drawable, why_too_large
 from widgets.text.commands import action_text
 from widgets.text.error_text import error_text, log_unexpected
-from widgets.text.settings import settings_text
+from widgets.text.settings import settings_text, unusual_settings
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
 RECORDING_IS_READ_ONLY = "this is a recording, which takes no actions; fork it, and act on the fork"
@@ -733,7 +733,9 @@ class Player:
             shown_ms=moments[0].at_ms,
             first_difference=playhead.first_difference(moments),
             why=self.why,
-            settings=settings_text([moment.view for moment in moments]),
+            settings=settings_text(
+                [unusual_settings(it.view, is_live=it.branch.seed is None) for it in moments]
+            ),
         )
 
     # ---- errors

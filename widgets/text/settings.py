@@ -18,9 +18,8 @@ SPELLINGS = {"pre_vote": "pre-vote", "check_quorum": "check-quorum", "no_op": "n
 UNITS = {"ms": " ms", "mbps": " Mbit/s"}
 
 
-def settings_text(views: Sequence[ClusterView]) -> str:
-    """The unusual settings of one run, or of the left and the right one; "" if there are none."""
-    runs = [_unusual_settings(view.config, view.known) for view in views]
+def settings_text(runs: Sequence[tuple[str, ...]]) -> str:
+    """The `unusual_settings` of one run, or of the left and the right one; "" for none."""
     if len(set(runs)) == 1:
         return ", ".join(runs[0])
     left, right = runs
@@ -32,21 +31,27 @@ def settings_text(views: Sequence[ClusterView]) -> str:
     return "; ".join(f"{side}: {', '.join(texts)}" for side, texts in groups.items() if texts)
 
 
+def unusual_settings(view: ClusterView, *, is_live: bool = False) -> tuple[str, ...]:
+    """A text for each setting. The switches come first, since they change the algorithm."""
+    return _unusual_settings(view.config, view.known, is_live)
+
+
 @lru_cache(maxsize=8)
-def _unusual_settings(config: Config, known: Facts) -> tuple[str, ...]:
-    """The switches come first, since they change the algorithm."""
+def _unusual_settings(config: Config, known: Facts, is_live: bool) -> tuple[str, ...]:
     settings = {
         name: value
         for name, value in asdict(config).items()
         if all(value != getattr(paper, name) for paper in PAPER_CONFIGS)
-        and _has_effect(name, known)
+        and _has_effect(name, known, is_live)
     }
     names = sorted(settings, key=lambda name: not isinstance(settings[name], bool))
     return tuple(_setting_text(name, settings[name]) for name in names)
 
 
-def _has_effect(name: str, known: Facts) -> bool:
-    """Another Raft may ignore its settings, but the lab runs its network and its disks."""
+def _has_effect(name: str, known: Facts, is_live: bool) -> bool:
+    """Another Raft may ignore its settings. The lab runs network and disks, unless it is live."""
+    if is_live and name in SIMULATED_ONLY:
+        return False
     return known is Facts.ALL or (name in SIMULATED_ONLY and name != "overload_protection")
 
 

@@ -7,8 +7,9 @@ from helpers import node_mistakes as mistakes
 from msgspec.structs import asdict
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
+from raftcore.live.link_faults import with_real_links
 from widgets import Lab
-from widgets.text.settings import settings_text
+from widgets.text.settings import settings_text, unusual_settings
 from widgets.views.playback.playback_bar import PlaybackBar
 
 CHANGES = {
@@ -38,6 +39,21 @@ CHANGES = {
     "no_op": (False, "no-op off"),
 }
 
+NETWORK_AND_DISKS = {
+    "delay_ms",
+    "delay_quantiles",
+    "reply_delays_ms",
+    "late_replies_ms",
+    "loss",
+    "bandwidth_mbps",
+    "sync_ms",
+}
+
+
+def random_names(seed: int) -> list[str]:
+    rng = random.Random(seed)
+    return rng.sample(sorted(CHANGES), rng.randint(1, len(CHANGES)))
+
 
 def toolbar_settings(lab: Lab) -> str:
     lab._player.flush()
@@ -52,22 +68,21 @@ def test_each_setting_is_tried():
 
 @pytest.mark.parametrize("seed", range(20))
 def test_exactly_the_settings_that_differ_from_the_paper_are_named(seed: int):
-    rng = random.Random(seed)
-    names = rng.sample(sorted(CHANGES), rng.randint(1, len(CHANGES)))
-    config = rng.choice([FIGURE_2, Config()]).replace(**{name: CHANGES[name][0] for name in names})
-    text = settings_text([Cluster(config=config).view])
-    assert sorted(text.split(", ")) == sorted(CHANGES[name][1] for name in names)
+    names = random_names(seed)
+    config = (FIGURE_2, Config())[seed % 2].replace(**{name: CHANGES[name][0] for name in names})
+    settings = unusual_settings(Cluster(config=config).view)
+    assert sorted(settings) == sorted(CHANGES[name][1] for name in names)
 
 
 @pytest.mark.parametrize("config", [FIGURE_2, Config()])
 def test_the_raft_of_the_paper_needs_no_words(config: Config):
-    assert settings_text([Cluster(config=config).view]) == ""
+    assert settings_text([unusual_settings(Cluster(config=config).view)]) == ""
 
 
 def test_regions_are_named_with_the_defaults_that_follow_from_them():
     regions = {"us": ["S1", "S2"], "eu": ["S3"]}
     cluster = Cluster(size=3, regions=regions, round_trips_ms={("us", "eu"): 20})
-    assert settings_text([cluster.view]) == "delay 0.1–0.5 ms, regions, round trips"
+    assert unusual_settings(cluster.view) == ("delay 0.1–0.5 ms", "regions", "round trips")
 
 
 def test_a_recording_names_its_settings_with_the_extensions_first():
@@ -85,6 +100,17 @@ def test_of_two_runs_the_differences_come_first():
         assert toolbar_settings(lab) == "left: pre-vote; right: check-quorum; both: loss 0.1"
 
 
-def test_another_raft_may_ignore_its_settings_so_only_those_of_the_network_are_named():
-    cluster = Cluster(node=mistakes.KeepsVote, config=PRODUCTION, loss=0.1, no_op=False)
-    assert settings_text([cluster.view]) == "loss 0.1"
+@pytest.mark.parametrize("seed", range(20))
+def test_another_raft_may_ignore_its_settings_so_only_network_and_disks_are_named(seed: int):
+    names = random_names(seed)
+    cluster = Cluster(node=mistakes.KeepsVote, **{name: CHANGES[name][0] for name in names})
+    expected = {CHANGES[name][1] for name in NETWORK_AND_DISKS.intersection(names)}
+    assert set(unusual_settings(cluster.view)) == expected
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_a_live_run_has_a_real_network_and_disks_so_only_the_others_are_named(seed: int):
+    names = set(random_names(seed)) - NETWORK_AND_DISKS - {"overload_protection"}
+    config = with_real_links(Config(**{name: CHANGES[name][0] for name in names}))
+    settings = unusual_settings(Cluster(config=config).view, is_live=True)
+    assert set(settings) == {CHANGES[name][1] for name in names}

@@ -202,3 +202,15 @@ def test_each_planted_defect_is_found(notebook: Page):
         node.evaluate(f"(node) => {{ {change} }}")
         assert kind in [defect.partition(":")[0] for defect in screen.find_defects()], change
         node.evaluate(RESTORE, saved)
+
+
+def test_a_line_below_a_name_is_found_unless_a_filled_shape_hides_it(notebook: Page):
+    screen = Screen(notebook)
+    screen.open("5 servers")
+    disc = notebook.locator(".rl-lab .rl-ring [data-server] .disc").first
+    line = '<path d="M0 -15V15" style="stroke: red"/>'
+    disc.evaluate("(node, line) => node.insertAdjacentHTML('beforebegin', line)", line)
+    screen.check("with a hidden line")
+    assert not screen.defects, screen.report()
+    disc.evaluate("(node) => { node.style.fill = 'none' }")
+    assert "crossed" in [defect.partition(":")[0] for defect in screen.find_defects()]

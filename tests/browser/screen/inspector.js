@@ -70,8 +70,7 @@ function framesOf(element, known) {
   const confines = overflowY !== "visible" || element.matches("button, td, .rl-lab, .rl-log");
   if (confines && display !== "contents") {
     const mayScroll = element.closest(".rl-panel, .rl-keys, .rl-log ol") !== null;
-    const goesOnInMenu = element.matches(".rl-settings"); // after an ellipsis
-    const scrolls = goesOnInMenu || (mayScroll && ["auto", "scroll"].includes(overflowY));
+    const scrolls = mayScroll && ["auto", "scroll"].includes(overflowY);
     frames.unshift({ box: element.getBoundingClientRect(), scrolls });
   }
   known.set(element, frames);

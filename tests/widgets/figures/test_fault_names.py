@@ -72,6 +72,21 @@ def test_simultaneous_faults_are_all_named():
         assert " · ".join(sorted(names)) in bar.labels
 
 
+@pytest.mark.parametrize("seed", seeds(10, weekly=50))
+def test_the_shortest_label_counts_faults_and_not_their_kinds(seed: int):
+    random = Random(seed)
+    cluster = run_with()
+    clocks = random.sample(cluster.server_ids, random.randint(1, 5))
+    disks = random.sample(cluster.server_ids, random.randint(1, 5))
+    for name in clocks:
+        cluster.set_clock_rate(name, random.choice([0.5, 2]))
+    for name in disks:
+        cluster.set_disk(name, sync_ms=40)
+    cluster.run_for(200)
+    (bar,) = (bar for bar in draw(series_of(cluster)).bars if bar.look == "fault label")
+    assert bar.labels[-1] == f"{len(clocks) + len(disks)} faults"
+
+
 @pytest.mark.parametrize("seed", seeds(3, weekly=20))
 @pytest.mark.parametrize("name", ["paused", "down"])
 def test_a_stop_that_is_too_short_for_a_label_has_a_mark_that_the_legend_names(name, seed: int):

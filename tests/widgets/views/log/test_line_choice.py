@@ -9,8 +9,12 @@ import pytest
 from raftcore import Cluster
 from raftcore.explain.fates import Fate, entry_fate
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.commands import Set
+from raftcore.vocabulary.messages import Entry
 from widgets.view_data.log_search import holds
 from widgets.view_data.shapes import Space
+from widgets.views.log.line_choice import LineChoice
+from widgets.views.log.log_lines import LogLine
 from widgets.views.log.log_picture import LogPictureLayout
 
 
@@ -67,3 +71,22 @@ def test_a_picture_lists_or_counts_each_overwritten_entry_and_names_only_listed_
             assert originals <= {index for index, _ in listed}
             doomed_count += len(doomed)
     assert doomed_count
+
+
+def test_a_picture_names_or_counts_exactly_the_entries_between_its_lines():
+    for seed in range(300):
+        random = Random(seed)
+        commands = [random.choice([None, Set("x", "1")]) for _ in range(random.randint(2, 12))]
+        lines = [
+            LogLine(index, Entry(1, command), ("S1",), None, "", ())
+            for index, command in enumerate(commands, 1)
+        ]
+        listed = sorted(random.sample(range(1, len(lines) + 1), random.randint(2, len(lines))))
+        missing = [index for index in range(listed[0], listed[-1]) if index not in listed]
+        text = LineChoice(lines, lambda _: 1).omission([lines[index - 1] for index in listed])
+        numbers = [int(number) for number in re.findall(r"\d+", text)]
+        if text.startswith("#"):
+            assert list(range(numbers[0], numbers[-1] + 1)) == missing, seed
+            assert ("no-op" in text) == all(commands[index - 1] is None for index in missing), seed
+        else:
+            assert numbers == ([len(missing)] if missing else []), seed

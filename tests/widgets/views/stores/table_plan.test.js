@@ -57,6 +57,29 @@ test("at any width, a value keeps its difference and whole numbers, and a cut ha
   }
 });
 
+test("a stacked value is called equal only if no store that lags can be hidden", () => {
+  const labels = new Set();
+  for (let seed = 0; seed < 300; seed++) {
+    const below = randomIntegers(seed);
+    const item = () => [ITEMS[below(ITEMS.length)].repeat(1 + below(6))];
+    const state = stateOf({
+      differing: Array.from({ length: 3 + below(4) }, item),
+      same: [item()],
+    });
+    const [, row] = state.keys;
+    row.cells = state.servers.map(() => 0);
+    const hidesLag = below(2) === 1;
+    if (hidesLag) state.columns[0] = [];
+    const plan = new TablePlan();
+    plan.update(state, 150 + below(800));
+    if (!plan.layout.isStacked) continue;
+    const [{ holders }] = cellsOf(row, state, plan);
+    assert.equal(holders, hidesLag ? "(newest)" : "all equal", `seed ${seed}`);
+    labels.add(holders);
+  }
+  assert.equal(labels.size, 2);
+});
+
 test("a value that fits is not cut", () => {
   assert.deepEqual(cut(["shipped-28"], 12), ["shipped-28"]);
 });

@@ -105,14 +105,29 @@ test("a key has one line if its values fit, and otherwise gets more", () => {
 });
 
 test("a sentence is stacked sooner than it makes a row of three lines in a narrow column", () => {
-  const words = ["good", "early", "order", "parcel", "depot", "signed"];
+  const words = ["delivery", "parcels", "arrived", "ordered", "shipped"];
   for (let seed = 0; seed < 200; seed++) {
     const below = randomIntegers(seed);
-    let sentence = "";
-    while (sentence.length < 24) sentence += `${words[below(words.length)]} `;
-    const versions = [sentence.slice(0, 24), "new"].map((text) => ["", text]);
+    const sentence = Array.from({ length: 3 }, () => words[below(words.length)]).join(" ");
+    const versions = [sentence, "new"].map((text) => ["", text]);
     const plan = new TablePlan();
     plan.update(stateOf({ [`greeting${below(1000)}`]: versions }), DOCKED_PX);
     assert.ok(plan.layout.isStacked, sentence);
+  }
+});
+
+test("in a wide table, a key of any length stands beside its short values", () => {
+  for (let length = 1; length < 40; length++) {
+    const plan = new TablePlan();
+    plan.update(
+      stateOf({
+        ["k".repeat(length)]: [
+          ["", "1"],
+          ["", "2"],
+        ],
+      }),
+      600,
+    );
+    assert.equal(plan.layout.hasKeysAbove, false, `${length} letters`);
   }
 });

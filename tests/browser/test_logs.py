@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Iterator
-from itertools import groupby, pairwise
+from itertools import combinations, groupby, pairwise
 from pathlib import Path
 from random import Random
 
@@ -38,8 +38,10 @@ SIZES_IN_EACH_FRAME = """async (json) => {
     const { TextFitter } = await import("/js/text_fitter.js");
     const box = { width: 358, height: 180, text: new TextFitter("sans-serif", 11) };
     let previous = [];
+    let keptGutter = 0;
     return JSON.parse(json).map((state) => {
-        const layout = new LogLayout(state, box, { title: "Logs" });
+        const layout = new LogLayout(state, box, { title: "Logs", keptGutter });
+        keptGutter = layout.gutter;
         arrange([layout], state.newest, true, previous);
         previous = layout.columns;
         const { fixed, columns, labelStep, rowHeight, listRows, lineHead } = layout;
@@ -53,8 +55,10 @@ CELLS_IN_EACH_FRAME = """async (json) => {
     const [states, width] = JSON.parse(json);
     const box = { width, height: 180, text: new TextFitter("sans-serif", 11) };
     let previous = [];
+    let keptGutter = 0;
     return states.map((state) => {
-        const layout = new LogLayout(state, box, { title: "Logs" });
+        const layout = new LogLayout(state, box, { title: "Logs", keptGutter });
+        keptGutter = layout.gutter;
         arrange([layout], state.newest, true, previous);
         previous = layout.columns;
         const lefts = {};
@@ -65,6 +69,14 @@ CELLS_IN_EACH_FRAME = """async (json) => {
         }
         return { lefts, showsKeys: layout.showsKeys };
     });
+}"""
+KEY_OF_CELLS = """async ([cells, isPaused]) => {
+    const { LogKey } = await import("/views/log/log_key.js");
+    const { TextFitter } = await import("/js/text_fitter.js");
+    const key = new LogKey(Object.assign(document.createElement("div"), { innerHTML: cells }));
+    const state = { source: "reported", is_paused: isPaused };
+    key.update({ state, box: { width: 700 }, text: new TextFitter("sans-serif", 11) }, "");
+    return [...key.marks.children].map((part) => part.textContent);
 }"""
 
 
@@ -120,6 +132,20 @@ def test_no_size_changes_back_and_forth_in_a_busy_run_with_faults(modules: Page,
     periods = [sizes for sizes, _ in groupby(frames)]
     # The first snapshot changes sizes, and so does another digit in an index or a term.
     assert len(set(periods)) == len(periods) <= 4
+
+
+def test_the_key_has_the_marks_in_view_while_paused_and_never_changes_in_motion(modules: Page):
+    meanings = {
+        "data-index": "term",
+        "data-commit": "commit index",
+        "data-counted": "● confirmed",
+        "class=rl-open": "not known to be committed",
+        "data-unsynced": "* not synced",
+    }
+    for marks in (it for count in range(6) for it in combinations(meanings, count)):
+        cells = "".join(f"<p {mark}></p>" for mark in marks)
+        assert modules.evaluate(KEY_OF_CELLS, [cells, True]) == [meanings[it] for it in marks]
+        assert modules.evaluate(KEY_OF_CELLS, [cells, False]) == list(meanings.values())
 
 
 def count_moves(frames: list[dict]) -> int:

@@ -31,8 +31,6 @@ def _missing_indexes(windows: list[Reading], view: ClusterView) -> Iterator[str]
     held = {index for server in view.servers.values() for index in _held(server)}
     columns = {head["index"] for window in windows for head in window["heads"]}
     lines = {line["index"] for window in windows for line in window["lines"]}
-    # Unusual entries may cut the line of the newest one.
-    lines |= {line["index"] for line in windows[0]["allLines"][-1:]}
     if held - columns:
         yield f"log: there are no columns for {sorted(held - columns)}"
     if lines and held - lines:
@@ -135,7 +133,7 @@ def _gaps(lines: list[Reading], omission: str, view: ClusterView) -> Iterator[st
         skipped += gap
         if line["isDashed"] != bool(gap):
             yield f"log: the list skips {list(gap)}, and has the wrong line after {line['index']}"
-    if re.search("red entr|repeat|conflict", omission):
+    if re.search("overwritten|lost|repeat|conflict", omission):
         return
     numbers = {int(number) for number in re.findall(r"\d+", omission)}
     is_true = numbers == (

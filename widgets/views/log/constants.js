@@ -17,6 +17,9 @@ export const DOT_LEGEND = "● confirmed";
 export const UNSYNCED_LEGEND = "* not synced";
 export const SAVED_DASH_LEGEND = "dashed: saved, but not applied";
 export const HOLLOW_LEGEND = "hollow L: a leader that can't commit";
+export const LONGEST_SIGN = 6;
+/** @param {{ label: unknown }} fields */
+export const BAND_HINT = (fields) => `${fields.label} ▸`;
 export const DOWN = "down";
 export const HALTED = "halted";
 export const CUT_OFF = "cut off";
@@ -40,10 +43,8 @@ export const ONE_UNLISTED = (fields) => `#${fields.index} not listed`;
 export const SEVERAL_UNLISTED = (fields) => `#${fields.first}–${fields.last} not listed`;
 /** @param {{ count: unknown }} fields */
 export const UNLISTED_BETWEEN = (fields) => `${fields.count} in between not listed`;
-/** @param {{ count: unknown, noun: unknown }} fields */
-export const UNLISTED_KIND = (fields) => `${fields.count} ${fields.noun} not listed`;
 /** @type {Record<string, string>} */
-export const UNUSUAL_KINDS = {"red entry": "red entries", "repeat": "repeats", "conflict": "conflicts"};
+export const UNUSUAL_KINDS = {"lost": ["more is lost", "more are lost"], "will be overwritten": ["more will be overwritten", "more will be overwritten"], "repeat": ["repeat not listed", "repeats not listed"], "conflict": ["conflict not listed", "conflicts not listed"]};
 export const SKIPPED_NOTE = "skipped as a repeat";
 export const RETRY = "retry";
 /** @param {{ index: unknown, term: unknown }} fields */

@@ -30,6 +30,12 @@ UNSYNCED_LEGEND = "* not synced"
 SAVED_DASH_LEGEND = "dashed: saved, but not applied"
 HOLLOW_LEGEND = "hollow L: a leader that can't commit"
 
+# ---- the band
+
+LONGEST_SIGN = 6
+"""A label this short, such as "2 more", is spelt out to the left of it if there is room."""
+BAND_HINT = "{label} ▸"
+
 # ---- rows
 
 DOWN = "down"
@@ -49,9 +55,16 @@ SEVERAL_NO_OPS = "#{first}–{last} are no-ops"
 ONE_UNLISTED = "#{index} not listed"
 SEVERAL_UNLISTED = "#{first}–{last} not listed"
 UNLISTED_BETWEEN = "{count} in between not listed"
-UNLISTED_KIND = "{count} {noun} not listed"
-UNUSUAL_KINDS = {"red entry": "red entries", "repeat": "repeats", "conflict": "conflicts"}
-"""The entries that are listed before the latest, the most important first, with their plurals."""
+UNUSUAL_KINDS = {
+    "lost": ("more is lost", "more are lost"),
+    "will be overwritten": ("more will be overwritten", "more will be overwritten"),
+    "repeat": ("repeat not listed", "repeats not listed"),
+    "conflict": ("conflict not listed", "conflicts not listed"),
+}
+"""The entries that are listed before the latest, the most important first.
+
+Each has the words that follow the count of those left out, in the singular and the plural.
+"""
 SKIPPED_NOTE = "skipped as a repeat"
 RETRY = "retry"
 RETRY_OF = "retry of #{index} from term {term}"

@@ -2,7 +2,7 @@
 //
 // A list that was scrolled has consecutive indexes. At the newest entry, it takes the unusual
 // entries in view first, and then prefers writes, so it may have gaps. To make room for an unusual
-// entry, it cuts long commands rather than listing fewer.
+// entry, it cuts long commands rather than listing fewer, except the newest index's.
 
 import { RED_FATES, UNUSUAL_KINDS } from "./constants.js";
 import { isBookkeeping, range } from "./log_layout.js";
@@ -20,18 +20,19 @@ export function chooseLines(logLines, anchor) {
   const inView = anchor === state.newest ? linesInView(logLines) : [];
   const unusual = unusualLines(logLines, inView);
   const chosen = new Set(logLines.at(anchor).toReversed());
-  for (const group of unusualGroups(unusual, inView))
-    if (new Set([...chosen, ...group]).size <= listRows) for (const line of group) chosen.add(line);
-  // An index that overflows the list by itself scrolls, unless that would hide an unusual one.
-  const isAlone = chosen.size === logLines.at(anchor).length;
-  const fitWhole = logLines.rowsOf(chosen) <= listRows;
-  if (isAlone && !fitWhole)
+  const wrappedRows = logLines.rowsOf(chosen) - chosen.size;
+  // An index that overflows the list by itself scrolls.
+  if (logLines.rowsOf(chosen) > listRows)
     return new Map([...chosen].map((line) => [line, logLines.rowsOf([line])]));
+  for (const group of unusualGroups(unusual, inView))
+    if (new Set([...chosen, ...group]).size + wrappedRows <= listRows)
+      for (const line of group) chosen.add(line);
+  const fitWhole = logLines.rowsOf(chosen) <= listRows;
 
   const usual = usualOrder(logLines, anchor, inView);
   // Conflicting commands may differ only at their ends, so no ordinary line cuts them.
   const keptWhole = [...chosen].filter(
-    ({ index }) => fitWhole && (index === anchor || logLines.at(index).length > 1),
+    ({ index }) => index === anchor || (fitWhole && logLines.at(index).length > 1),
   );
   const mostLines = listRows - logLines.rowsOf(keptWhole) + keptWhole.length;
   const wantedCount = Math.min(countStarted(logLines, usual), mostLines);
@@ -69,7 +70,7 @@ function linesInView(logLines) {
 
 /** A key of UNUSUAL_KINDS, or "". @param {LogLines} logLines @param {Line} line */
 function unusualKind(logLines, line) {
-  if (RED_FATES.includes(line.fate)) return "red entry";
+  if (RED_FATES.includes(line.fate)) return line.fate;
   if (line.isRetry || line.fate === "skipped") return "repeat";
   return isWrite(line) && logLines.at(line.index).length > 1 ? "conflict" : "";
 }

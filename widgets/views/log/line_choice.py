@@ -1,7 +1,7 @@
 """Chooses the lines of the list below a picture of the logs, as line_choice.js does for the lab.
 
 The list takes the unusual entries first, and then prefers writes, so it may have gaps. To make room
-for an unusual entry, it cuts long commands rather than listing fewer.
+for an unusual entry, it cuts long commands rather than listing fewer, except the newest index's.
 """
 
 from collections.abc import Callable, Iterator
@@ -16,7 +16,6 @@ from widgets.views.log.constants import (
     SEVERAL_NO_OPS,
     SEVERAL_UNLISTED,
     UNLISTED_BETWEEN,
-    UNLISTED_KIND,
     UNUSUAL_KINDS,
 )
 from widgets.views.log.log_lines import LogLine, request_id
@@ -40,7 +39,7 @@ class LineChoice:
     def _kind(self, line: LogLine) -> str:
         """A key of UNUSUAL_KINDS, or ""."""
         if line.fate in RED_FATES:
-            return "red entry"
+            return str(line.fate)
         if line.is_retry or line.fate is Fate.SKIPPED:
             return "repeat"
         return "conflict" if is_write(line) and len(self._lines_by_index[line.index]) > 1 else ""
@@ -51,12 +50,13 @@ class LineChoice:
         anchor = max(earlier_indexes, default=self._candidates[0].index)
         anchor_lines = self._lines_by_index[anchor][::-1]
         chosen = dict.fromkeys(anchor_lines)
+        anchor_rows = sum(map(self._rows_of, anchor_lines))
+        if anchor_rows > max_rows:
+            return {line: self._rows_of(line) for line in chosen}
         for group in self._unusual_groups():
-            if len({*chosen, *group}) <= max_rows:
+            if len({*chosen, *group}) - len(anchor_lines) + anchor_rows <= max_rows:
                 chosen |= dict.fromkeys(group)
         fit_whole = sum(map(self._rows_of, chosen)) <= max_rows
-        if len(chosen) == len(anchor_lines) and not fit_whole:
-            return {line: self._rows_of(line) for line in chosen}
 
         usual = self._usual_order(anchor)
         ends = accumulate(map(self._rows_of, usual[:max_rows]))
@@ -64,7 +64,7 @@ class LineChoice:
         kept_whole = [
             line
             for line in chosen
-            if fit_whole and (line.index == anchor or len(self._lines_by_index[line.index]) > 1)
+            if line.index == anchor or (fit_whole and len(self._lines_by_index[line.index]) > 1)
         ]
         most_lines = max_rows - sum(map(self._rows_of, kept_whole)) + len(kept_whole)
         wanted_count = min(sum(end <= max_rows for end in ends), most_lines)
@@ -120,8 +120,8 @@ class LineChoice:
         kinds = [self._kind(it) for it in self._unusual if (it.index, it.holders) not in listed]
         if kinds:
             count = kinds.count(kinds[0])
-            noun = kinds[0] if count == 1 else UNUSUAL_KINDS[kinds[0]]
-            return UNLISTED_KIND.format(count=count, noun=noun)
+            singular, plural = UNUSUAL_KINDS[kinds[0]]
+            return f"{count} {singular if count == 1 else plural}"
         spans = [range(line.index + 1, later.index) for line, later in pairwise(lines)]
         gaps = [span for span in spans if span]
         if len(gaps) > 1:

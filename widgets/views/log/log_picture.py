@@ -33,6 +33,7 @@ from widgets.view_data.shapes import (
 from widgets.views.log.commit_band import commit_band
 from widgets.views.log.constants import (
     APPLIED_BAR,
+    BAND_HINT,
     COLUMNS_AHEAD,
     COMMIT_BAR,
     CONTINUATION,
@@ -45,6 +46,7 @@ from widgets.views.log.constants import (
     HOLLOW_LEGEND,
     LAGGING_COLUMNS,
     LOG_END,
+    LONGEST_SIGN,
     LOSS_FROM,
     RED_FATES,
     SAVED_DASH_LEGEND,
@@ -84,6 +86,7 @@ from widgets.views.log.picture_list import (
     PictureList,
     command_colour,
 )
+from widgets.views.log.state import BandSpan
 from widgets.views.ring.constants import PAUSED_NOTE
 
 BAR_PX = 3
@@ -98,7 +101,7 @@ CORNER_SCALE = 0.85
 FAINT_PERCENT = 9
 """The opacity of a cell that is not known to be committed, or was skipped."""
 LEADER_RADIUS_EM = 0.6
-LONGEST_OMISSION = "00 in between not listed"
+LONGEST_OMISSION = "00 more will be overwritten"
 LONGEST_HOVER = 100
 
 DASH_LEGENDS = {
@@ -325,6 +328,8 @@ class LogPictureLayout:
 
     def _band_shapes(self, top: float) -> Iterator[Shape]:
         space = self._space
+        y = top + space.line_px / 2 - 2
+        free_left = self._right
         for span in self._band["spans"]:
             left = self._edge_after(span["first"] - 1) + 1
             right = self._edge_after(span["last"]) - 1
@@ -336,8 +341,20 @@ class LogPictureLayout:
                 yield Box(left, top + space.line_px - 4, right - left, 1, "line")
                 if span is self._band["spans"][-1]:
                     right = self._right
-            if label := self._first_fitting_label([*span["wordings"], ""], right - left - 2):
-                yield Text(left + 2, top + space.line_px / 2 - 2, space.text_px, label)
+            label = self._first_fitting_label([*span["wordings"], ""], right - left - 2)
+            hint = "" if len(label) > LONGEST_SIGN else self._band_hint(span, left - free_left)
+            if hint:
+                yield Text(left - PADDING_PX, y, space.text_px, hint, anchor="end")
+            elif label:
+                yield Text(left + 2, y, space.text_px, label)
+            free_left = left + space.measure(label) + 2 * GAP_PX
+
+    def _band_hint(self, span: BandSpan, width: float) -> str:
+        """A span's label for the room to its left, or "" if none fits."""
+        indexes = "–".join(dict.fromkeys([str(span["first"]), str(span["last"])]))
+        labels = [f"{indexes}: {it}" for it in span["wordings"] if len(it) > LONGEST_SIGN]
+        hints = [BAND_HINT.format(label=label) for label in labels]
+        return self._first_fitting_label([*hints, ""], width)
 
     def _notes(self, listed: list[LogLine], unlisted: str, legend: str, top: float) -> list[Text]:
         sentences = [unlisted and f"{unlisted}.", self._omission_note(listed)]

@@ -72,7 +72,7 @@ test("an overwritten entry is listed with its reason before any ordinary one, or
     const missing = doomed.length - listed.length;
     // Each needs a row and one for its retry, and the newest index may have two entries.
     assert.ok(!missing || layout.listRows < 2 * listed.length + 4, `seed ${seed}`);
-    const [, count = 0] = logLines.omission(lines).match(/^(\d+) red/) ?? [];
+    const [, count = 0] = logLines.omission(lines).match(/^(\d+) more will be overwritten/) ?? [];
     assert.equal(Number(count), missing, `seed ${seed}`);
   }
 });
@@ -81,7 +81,9 @@ test("a retry is listed or counted, and names only an entry that is listed", () 
   for (const seed of SEEDS) {
     const { layout, logLines, lines } = randomList(seed);
     const isListed = ({ entry }) => lines.some((line) => line.entry === entry);
-    assert.ok(layout.retries.every(isListed) || /red|repeat/.test(logLines.omission(lines)));
+    assert.ok(
+      layout.retries.every(isListed) || /overwritten|repeat/.test(logLines.omission(lines)),
+    );
     for (const cursor of [layout.state.newest, layout.state.newest - 1]) {
       const shown = logLines.around(cursor);
       for (const { parts, entry } of shown) {

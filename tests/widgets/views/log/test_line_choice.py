@@ -59,7 +59,7 @@ def test_a_picture_lists_or_counts_each_overwritten_entry_and_names_only_listed_
             }
             listed = {(line.index, line.entry.term) for line in layout.listed_lines}
             text = " ".join(text.words.strip() for text in layout.picture.texts)
-            counts = re.findall(r"(\d+) red entr", text)
+            counts = re.findall(r"(\d+) more will be overwritten", text)
             assert sum(map(int, counts)) == len(doomed - listed)
             # Each needs a row and one for its retry, and the newest index may have two entries.
             assert doomed <= listed or rows < 2 * len(doomed) + 2

@@ -131,7 +131,8 @@ def test_no_size_changes_back_and_forth_in_a_busy_run_with_faults(modules: Page,
     frames = modules.evaluate(SIZES_IN_EACH_FRAME, json.dumps(states))
     periods = [sizes for sizes, _ in groupby(frames)]
     # The first snapshot changes sizes, and so does another digit in an index or a term.
-    assert len(set(periods)) == len(periods) <= 4
+    # So do the first long condition of a follower, and the first of a leader.
+    assert len(set(periods)) == len(periods) <= 6
 
 
 def test_the_key_has_the_marks_in_view_while_paused_and_never_changes_in_motion(modules: Page):

@@ -138,7 +138,7 @@ def test_the_logs_name_what_is_out_of_view(notebook: Page):
     assert sum("conflict" in cell for cell in cells) == 2
     assert sum("snapshot" in cell for cell in cells) == 1
     assert any(line["isDashed"] for line in logs["allLines"])
-    assert "not listed" in logs["omission"]
+    assert "more will be overwritten" in logs["omission"]
     check_fork(screen)
     assert not screen.defects, screen.report()
 

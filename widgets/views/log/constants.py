@@ -56,15 +56,20 @@ ONE_UNLISTED = "#{index} not listed"
 SEVERAL_UNLISTED = "#{first}–{last} not listed"
 UNLISTED_BETWEEN = "{count} in between not listed"
 UNUSUAL_KINDS = {
-    "lost": ("more is lost", "more are lost"),
-    "will be overwritten": ("more will be overwritten", "more will be overwritten"),
-    "repeat": ("repeat not listed", "repeats not listed"),
-    "conflict": ("conflict not listed", "conflicts not listed"),
+    "lost": "more are lost",
+    "will be overwritten": "more will be overwritten",
+    "repeat": "repeats not listed",
+    "conflict": "conflicts not listed",
 }
 """The entries that are listed before the latest, the most important first.
 
-Each has the words that follow the count of those left out, in the singular and the plural.
+Each kind has the words that follow the count of those that are left out.
 """
+ONE_UNUSUAL = UNUSUAL_KINDS | {
+    "lost": "more is lost",
+    "repeat": "repeat not listed",
+    "conflict": "conflict not listed",
+}
 SKIPPED_NOTE = "skipped as a repeat"
 RETRY = "retry"
 RETRY_OF = "retry of #{index} from term {term}"

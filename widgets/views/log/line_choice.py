@@ -12,6 +12,7 @@ from raftcore.vocabulary.basic_types import Index
 from widgets.views.log.constants import (
     ONE_NO_OP,
     ONE_UNLISTED,
+    ONE_UNUSUAL,
     RED_FATES,
     SEVERAL_NO_OPS,
     SEVERAL_UNLISTED,
@@ -120,8 +121,8 @@ class LineChoice:
         kinds = [self._kind(it) for it in self._unusual if (it.index, it.holders) not in listed]
         if kinds:
             count = kinds.count(kinds[0])
-            singular, plural = UNUSUAL_KINDS[kinds[0]]
-            return f"{count} {singular if count == 1 else plural}"
+            words = ONE_UNUSUAL if count == 1 else UNUSUAL_KINDS
+            return f"{count} {words[kinds[0]]}"
         spans = [range(line.index + 1, later.index) for line, later in pairwise(lines)]
         gaps = [span for span in spans if span]
         if len(gaps) > 1:

@@ -35,3 +35,16 @@ test("a paused message is not hidden behind a note on its link", () => {
   for (let share = 0; share <= 1; share += 0.05)
     assert.ok(distanceTo(placeInSight(routes, flight, share, [note]), note) > 0);
 });
+
+test("a paused message is not hidden behind a client on its link", () => {
+  const ids = ["S1", "S2", "S3", "S4", "S5"];
+  const ring = ringLayout([ids], [], { width: 364, height: 222 });
+  const routes = new Routes(ring, []);
+  const { flight } = flying(1, 0, "S5", "S2");
+  const seat = routes.placeAt(flight, 0.5);
+  ring.clients.set("C1", seat);
+  for (let share = 0; share <= 1; share += 0.05)
+    assert.ok(
+      distanceTo(placeInSight(routes, flight, share, []), boxAround(seat, ring.client)) > 0,
+    );
+});

@@ -199,3 +199,66 @@ def test_a_replay_offers_a_fork_for_an_action(notebook: Page):
     expect(rings(lab).last.locator("[data-server=S1]")).to_have_attribute(
         "aria-label", re.compile("crashed"), timeout=LIMIT_MS
     )
+
+
+def compared(page: Page) -> Page:
+    lab = opened(page, LAB)
+    button(lab, "more-controls").click()
+    button(lab, "fork").click()
+    expect(rings(lab)).to_have_count(2, timeout=LIMIT_MS)
+    return lab
+
+
+def test_the_buttons_of_two_runs_stay_in_place_whatever_the_sentence(notebook: Page):
+    lab = compared(notebook)
+    expect(lab.locator(".rl-state")).to_be_visible(timeout=LIMIT_MS)
+    buttons = [button(lab, "go-parted"), button(lab, "runs")]
+    places = [it.bounding_box() for it in buttons]
+    button(lab, "narration-back").click()
+    expect(lab.locator(".rl-sentence")).to_be_visible(timeout=LIMIT_MS)
+    assert [it.bounding_box() for it in buttons] == places
+
+
+def test_the_sentence_says_left_only_while_there_is_a_right(notebook: Page):
+    lab = compared(notebook)
+    sentence = lab.locator(".rl-state")
+    expect(sentence).to_have_text(re.compile(r"^S\d leads"), timeout=LIMIT_MS)
+    prefix = "(node) => getComputedStyle(node, '::before').content"
+    open_tab(lab, "Space-time")
+    expect(lab.locator(".rl-log:visible")).to_have_count(0, timeout=LIMIT_MS)
+    expect(lab.locator(".rl-run-title:visible")).to_have_count(2)
+    expect(button(lab, "compare-plot")).to_be_hidden()
+    assert "Left" in sentence.evaluate(prefix)
+    open_tab(lab, "Events")
+    expect(rings(lab).last).to_be_hidden(timeout=LIMIT_MS)
+    assert "Left" not in sentence.evaluate(prefix)
+
+
+def test_escape_dismisses_the_question_before_it_leaves_maximise(notebook: Page):
+    lab = opened(notebook, LAB)
+    button(lab, "maximise").click()
+    scrubber(lab).press("PageDown")
+    expect(button(lab, "now")).to_be_visible(timeout=LIMIT_MS)
+    lab.keyboard.press("3")
+    lab.keyboard.press("c")
+    expect(button(lab, "fork-and-do")).to_be_focused(timeout=LIMIT_MS)
+    lab.keyboard.press("Escape")
+    expect(lab.locator(".rl-question")).to_be_hidden(timeout=LIMIT_MS)
+    expect(lab.locator(".rl-lab:popover-open")).to_have_count(1)
+    expect(rings(lab)).to_have_count(1)
+    lab.keyboard.press("Escape")
+    expect(lab.locator(".rl-lab:popover-open")).to_have_count(0)
+
+
+def test_the_answers_to_a_question_share_a_line(notebook: Page):
+    lab = opened(notebook, LAB)
+    scrubber(lab).press("PageDown")
+    expect(button(lab, "now")).to_be_visible(timeout=LIMIT_MS)
+    lab.keyboard.press("3")
+    lab.keyboard.press("c")
+    asked = lab.locator(".rl-question")
+    expect(asked).to_be_visible(timeout=LIMIT_MS)
+    for width in range(220, 460, 20):
+        asked.evaluate("(node, width) => { node.style.width = `${width}px` }", width)
+        yes, no = (it.bounding_box()["y"] for it in asked.get_by_role("button").all())
+        assert yes == no, width

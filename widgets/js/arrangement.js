@@ -29,7 +29,10 @@ const TWIN = ".";
  */
 export function arrange(situation) {
   const { chosen, panel, hasAnswer, isComparing, isWide } = situation;
-  if (panel === "bottom") return [rowAbovePanel(situation), ["panel", "panel"]];
+  if (panel === "bottom") {
+    const titles = isComparing && !hasAnswer ? [row("title", TWIN)] : [];
+    return [rowAbovePanel(situation), ...titles, row("panel")];
+  }
   if (panel || hasAnswer || isComparing) return twoColumns(situation);
   if (chosen.length === 4) return [chosen.slice(0, 2), chosen.slice(2)];
   if (chosen.length === 3) return threeViews(chosen);

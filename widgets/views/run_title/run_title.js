@@ -3,7 +3,7 @@
 // take turns below it.
 
 import { switchableViews, VIEWS } from "../../js/arrangement.js";
-import { chosenViews, followGrid, preferView, shownViews } from "../../js/grid.js";
+import { chosenViews, followGrid, isStacked, preferView, shownViews } from "../../js/grid.js";
 import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
@@ -24,13 +24,17 @@ function makeSwitch() {
       node.addEventListener("click", () => preferView(grid, name));
   }
 
-  /** There is nothing to switch while all chosen views are shown. @param {HTMLElement} grid */
+  /**
+   * There is nothing to switch while all chosen views are shown, or a panel has their place.
+   * @param {HTMLElement} grid
+   */
   function show(grid) {
     const choices = switchableViews(chosenViews(grid));
     const shown = shownViews(grid);
     const showsAll = choices.every((name) => shown.includes(name));
+    const isReplaced = grid.dataset.panel === "bottom" && !isStacked(grid);
     for (const { name, node } of buttons) {
-      setHidden(node, showsAll || !choices.includes(name));
+      setHidden(node, showsAll || isReplaced || !choices.includes(name));
       setAttributes(node, { "aria-pressed": String(shown.includes(name)) });
     }
   }

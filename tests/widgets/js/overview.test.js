@@ -40,11 +40,13 @@ test("a run without marks has none beside any moment", () => {
   assert.equal(nearestMark({ ...overview, marks: [] }, 500, 1000), undefined);
 });
 
-test("the room for a growing run changes rarely, and holds the run", () => {
-  assert.deepEqual([1000, 2000, 2001].map(roomFor), [1000, 2000, 2500]);
-  assert.equal(roomFor(1001), roomFor(1250));
-  for (let end = 1; end < 1e7; end *= 1.7)
-    assert.ok(roomFor(end) >= end && (end < 100 || roomFor(end) <= 1.29 * end));
+test("as a run grows, its end moves along the strip without a jump and never back", () => {
+  const share = (/** @type {number} */ end) => end / roomFor(end);
+  for (let end = 0; end < 1e7; end = end * 1.003 + 1) {
+    const move = share(end * 1.003 + 1) - share(end);
+    assert.ok(move >= 0 && move < 0.02, `it moves by ${move} at ${end} ms`);
+    assert.ok(share(end) <= 1 && (end < 1000 || share(end) > 0.8));
+  }
 });
 
 test("a time whose leaders were left out is not said to have none", () => {

@@ -2,8 +2,6 @@
 
 const SHORTEST_MS = 20;
 const LABEL_PX = 90;
-/** The lengths that `roomFor` chooses from, times a power of ten. */
-const ROOMS = [1, 1.25, 1.6, 2, 2.5, 3.2, 4, 5, 6.4, 8];
 
 /** Simulated milliseconds from `begin` on, `span` long, drawn `width` pixels wide. */
 export class TimeWindow {
@@ -98,11 +96,10 @@ export function roundNumbers(low, high, minStep) {
 }
 
 /**
- * A span of time that is long enough for a growing run. It grows in steps, so that the picture
- * rarely moves under the pointer.
+ * A span of time that holds a growing run and a little of its future. It grows evenly with the
+ * run, so that nothing jumps.
  * @param {number} end_ms
  */
 export function roomFor(end_ms) {
-  const power = 10 ** Math.floor(Math.log10(Math.max(end_ms, 100)));
-  return power * (ROOMS.find((room) => room * power >= end_ms) ?? 10);
+  return 1.1 * end_ms + 100;
 }

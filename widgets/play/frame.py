@@ -8,13 +8,23 @@ from raftcore.trace.view import ClusterView
 from raftcore.user_code.application import CommandSet
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import CustomCommand
-from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.events import (
+    AnyEvent,
+    MessageDelivered,
+    MessageDropped,
+    MessageSent,
+    QuorumHeard,
+    TimerSet,
+)
 from widgets.play.code_speed import CodeSpeed
 from widgets.play.notable_events import NotableEvents
 from widgets.play.own_request import RequestInView
 from widgets.play.run_checker import CheckReport
 from widgets.play.speed import DEFAULT_SPEED
 from widgets.play.story_steps import StoryProgress
+
+HEARTBEAT_EVENTS = frozenset({MessageSent, MessageDelivered, MessageDropped, TimerSet, QuorumHeard})
+"""The events of an idle cluster. They change no role, log or store."""
 
 
 class BranchInfo(Struct, frozen=True):
@@ -164,6 +174,11 @@ class Frame(Struct, frozen=True, kw_only=True):
         if self.lab.playing or not self.position:
             return False
         return self.trace[self.position - 1].at_ms == self.view.at_ms
+
+    @property
+    def has_news(self) -> bool:
+        """Whether more than messages and timers have changed since the previous frame."""
+        return any(type(event) not in HEARTBEAT_EVENTS for event in self.events)
 
     @property
     def run_name(self) -> str:

@@ -39,6 +39,8 @@ from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 ViewState: TypeAlias = Mapping[str, Any]
 """The data that the browser draws."""
 
+FRAMES_PER_LOG_UPDATE = 2
+
 
 def json_dict() -> "traitlets.Dict[str, Any]":
     """A dict trait that is sent as one JSON string, which view_loader.js decodes.
@@ -161,6 +163,15 @@ class View(BrowserWidget, FrameObserver):
             or not frame.lab.playing
             or self._latest_frame is None
         )
+
+    def is_due_with_logs(self, frame: Frame) -> bool:
+        """Whether to show this frame, for a view that shows the same moments as the logs.
+
+        Such views are slow to draw, so they skip frames. They skip none with news, or they would
+        contradict the ring, except under a workload, where nearly every frame has news.
+        """
+        is_urgent = frame.view.workload is None and frame.has_news
+        return is_urgent or self.is_due(frame, FRAMES_PER_LOG_UPDATE)
 
     def beat(self, count: int) -> None:
         """Let the browser know that the kernel is alive."""

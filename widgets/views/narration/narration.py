@@ -27,6 +27,11 @@ class NarrationLine(View):
     _esm = read_assets("js/dist/narration.js")
     _css = read_assets("views/narration/narration.css")
 
+    def show(self, frame: Frame) -> None:
+        """Under a workload, wait for the logs, so that they have the entry that is named."""
+        if frame.view.workload is None or self.is_due_with_logs(frame):
+            super().show(frame)
+
     def inputs(self, frame: Frame) -> object:
         return (
             frame.run,

@@ -103,7 +103,9 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     expect(plot.get_by_text("leads term 1").last).to_be_visible(timeout=LIMIT_MS)
 
     use_theme(page, DARK)
-    expect(plot.get_by_text("Commit index", exact=True)).to_have_css("fill", re.compile(r"srgb 0\.9"))
+    expect(plot.get_by_text("Commit index", exact=True)).to_have_css(
+        "fill", re.compile(r"srgb 0\.9")
+    )
     run_all(page)
     expect(plot).to_have_count(1, timeout=LIMIT_MS)
     expect(plot).to_contain_text("Commit index", timeout=LIMIT_MS)

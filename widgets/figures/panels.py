@@ -449,7 +449,10 @@ class PanelFigure:
 def static_figure(panel: Panel, run: Run, at_ms: float | None) -> Figure:
     """A figure of this panel at a moment of a run, or at its end, with the time in its title."""
     require_drawable(run)
-    view = run.view if at_ms is None else run.trace.view_at(at_ms)
+    view = run.view
+    # As in a lab, a moment that the run has not reached means its end.
+    if at_ms is not None and run.trace.intended_time(at_ms) < view.at_ms:
+        view = run.trace.view_at(at_ms)
     panel_figure = PanelFigure(panel)
     panel_figure.update(Frame(view=view, trace=run.trace, end_ms=view.at_ms), None)
     title = panel_figure.figure.layout.annotations[0]

@@ -49,6 +49,7 @@ from raftcore.vocabulary.events import (
     Wiped,
 )
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.membership import Configuration
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
 from widgets.thinning import thinned
@@ -259,6 +260,7 @@ class FaultSeries:
         self._open: FaultBand | None = None
         self._servers = list(servers)
         self._tracker = FaultTracker(servers, config)
+        self._configuration = Configuration()
         self._changed_ms: float | None = None
         """The time of the changes that have no band yet, or None.
 
@@ -279,12 +281,21 @@ class FaultSeries:
 
     def absorb(self, event: Event) -> list[Fault]:
         """Read an event of FAULT_EVENTS, and return the faults that it begins."""
-        if event.at_ms != self._changed_ms:
-            self._update_bands()
-        self._changed_ms = event.at_ms
+        self._begin_change(event.at_ms)
         if type(event) is Created and event.server not in self._servers:
             self._servers.append(event.server)
         return self._tracker.absorb(event)
+
+    def set_configuration(self, configuration: Configuration, at_ms: float) -> None:
+        """Use these voters to decide which side of a partition is cut off."""
+        if configuration != self._configuration:
+            self._begin_change(at_ms)
+            self._configuration = configuration
+
+    def _begin_change(self, at_ms: float) -> None:
+        if at_ms != self._changed_ms:
+            self._update_bands()
+        self._changed_ms = at_ms
 
     def _update_bands(self) -> None:
         if self._changed_ms is not None:
@@ -298,7 +309,7 @@ class FaultSeries:
         )
         texts = [*partition_texts(groups), *self._server_texts(), *link_texts(links, groups)]
         label = _joined(texts)
-        faults = frozenset(server_faults(self._tracker, groups))
+        faults = frozenset(server_faults(self._tracker, groups, self._configuration))
         if self._open and (self._open.label, self._open.server_faults) == (label, faults):
             return
         if self._open and at_ms > self._open.begin_ms:
@@ -507,9 +518,11 @@ class TimelineSeries:
         server.set_state(event.at_ms, event.role, event.term, server.open.condition)
         if event.role is Role.LEADER:
             self.memberships.set_leader(event.server, event.at_ms)
+            self.faults.set_configuration(self.memberships.open.configuration, event.at_ms)
 
     def _configuration_changed(self, event: ConfigurationChanged) -> None:
         self.memberships.absorb(event, leads=self.servers[event.server].open.role is Role.LEADER)
+        self.faults.set_configuration(self.memberships.open.configuration, event.at_ms)
 
     def _mark(self, event: SnapshotTaken | SnapshotInstalled | TransferStarted) -> None:
         if len(self.markers) >= MAX_KEPT:

@@ -9,6 +9,8 @@ from msgspec import Struct
 from raftcore.trace.faults import FaultTracker
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.quorum import is_quorum
 from widgets.text.faults import CUT, disk_fault_texts
 
 Direction: TypeAlias = tuple[Address, Address]
@@ -29,9 +31,11 @@ class ServerFault(Struct, frozen=True):
     labels: tuple[str, ...]
 
 
-def server_faults(tracker: FaultTracker, groups: list[list[ServerId]]) -> Iterator[ServerFault]:
+def server_faults(
+    tracker: FaultTracker, groups: list[list[ServerId]], configuration: Configuration
+) -> Iterator[ServerFault]:
     """The active faults. `groups` are the sides of the partition, or one group of all servers."""
-    yield from _partition_faults(groups)
+    yield from _partition_faults(groups, configuration)
     servers = [server for group in groups for server in group]
     for adjective, directions in _faulty_directions(tracker, groups).items():
         yield from _link_faults(adjective, directions, servers)
@@ -44,16 +48,24 @@ def server_faults(tracker: FaultTracker, groups: list[list[ServerId]]) -> Iterat
             yield ServerFault(server, "fault", (f"disk {details}", "disk fault"))
 
 
-def _partition_faults(groups: list[list[ServerId]]) -> Iterator[ServerFault]:
-    """The smaller sides are cut off. If several sides are the largest, each is named."""
+def _partition_faults(
+    groups: list[list[ServerId]], configuration: Configuration
+) -> Iterator[ServerFault]:
+    """All sides but the main one are cut off. If several sides could be that one, each is named.
+
+    The main side has a majority of the voters. If no side has one, it is the largest.
+    """
     if len(groups) == 1:
         return
-    sizes = [len(group) for group in groups]
+    main_sides = [group for group in groups if is_quorum(configuration, group)]
+    if not main_sides:
+        largest_size = max(map(len, groups))
+        main_sides = [group for group in groups if len(group) == largest_size > 1]
     for group in groups:
         for server in group:
-            if len(group) == 1 or len(group) < max(sizes):
+            if group not in main_sides:
                 yield ServerFault(server, "cut", ("cut off",))
-            elif sizes.count(len(group)) > 1:
+            elif len(main_sides) > 1:
                 yield ServerFault(server, "cut", (f"partition ({' '.join(group)})", "partition"))
 
 

@@ -88,6 +88,7 @@ def series_from(
         span = OperationSpan(operation.invoked_at_ms, inf, operation.client, operation.command)
         series.pending[operation.client, operation.sequence_num] = span
     begin_memberships(series, view, at_ms)
+    series.faults.set_configuration(series.memberships.open.configuration, at_ms)
     return series
 
 

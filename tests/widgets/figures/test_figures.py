@@ -398,3 +398,11 @@ def test_the_positions_of_a_timelines_traces_do_not_depend_on_the_leaders():
     commit_names = [*eventful().server_ids, "leader", "restarts", "names at the ends"]
     first_names = ["bars", "points", *commit_names, None, "answered"]
     assert names[: len(first_names)] == first_names
+
+
+@pytest.mark.parametrize("plot", [figures.log_grid, figures.kv_store, figures.commit_index])
+def test_a_figure_names_no_moment_that_the_run_has_not_reached(plot):
+    cluster = Cluster(size=3)
+    cluster.run_for(700)
+    for run in (cluster, cluster.recording):
+        assert " at 700 ms" in plot(run, 99_999).layout.annotations[0].text

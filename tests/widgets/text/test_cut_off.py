@@ -9,6 +9,7 @@ import pytest
 from raftcore import Cluster
 from raftcore.trace.faults import FaultTracker
 from widgets.text.cluster_status import cluster_status
+from widgets.view_data.series import series_of
 from widgets.view_data.server_faults import server_faults
 from widgets.views.ring.servers import sides
 
@@ -67,8 +68,24 @@ def test_a_server_that_still_hears_another_is_not_cut_off_from_all(seed: int):
 def test_in_the_lanes_of_the_plot(seed: int):
     cluster = with_random_cuts(seed)
     tracker = FaultTracker(cluster.server_ids, cluster.view.config)
-    for fault in server_faults(tracker, sides(cluster.view)):
+    for fault in server_faults(tracker, sides(cluster.view), cluster.view.configuration):
         if "cut off" in fault.labels:
             names = cluster.server_ids
             reachable = [name for name in names if (fault.server, name) not in cluster.view.cut_ms]
             assert 2 * len(reachable) <= len(names)
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_only_voters_decide_which_side_is_cut_off(seed: int):
+    random = Random(seed)
+    cluster = Cluster(size=random.choice([5, 7]), seed=seed)
+    cluster.client().set("x", 1)
+    *removed, ally, rival = random.sample(cluster.followers, len(cluster.followers))
+    for name in removed:
+        cluster.remove_server(name)
+        cluster.run_for(300)
+    cluster.partition({cluster.leader, ally})
+    cluster.run_for(20)
+    *_, band = series_of(cluster).faults.bands
+    cut_off = {fault.server for fault in band.server_faults if "cut off" in fault.labels}
+    assert cut_off == {*removed, rival}

@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterator
 from itertools import combinations
 from math import dist
 from pathlib import Path
+from random import Random
 
 import pytest
 from helpers.node_mistakes import KeepsVote
@@ -397,6 +398,32 @@ def test_a_page_scrolls_to_the_first_entries(open_page):
     expect(page.locator("[data-line='152']")).to_contain_text("SET order:149 149")
     page.get_by_role("slider", name="scroll through the logs").press("Home")
     expect(page.locator("[data-line='3']")).to_contain_text("SET order:0 0")
+
+
+STOP_ENDLESS_REQUESTS = """{
+    let count = 0;
+    setInterval(() => { count = 0; }, 10);
+    const queue = queueMicrotask;
+    window.queueMicrotask = (task) => {
+        count += 1;
+        if (count > 100) throw new Error("a view keeps asking for other rows");
+        queue(task);
+    };
+}"""
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_views_of_a_page_come_to_rest_at_any_width(open_page, seed: int):
+    random = Random(seed)
+    cluster = Cluster(size=3, seed=7)
+    for number in range(random.randrange(100, 150)):
+        cluster.client("C1").set(f"order:{number}", "x" * random.randrange(12 * seed + 1) or number)
+    page = open_page(cluster, STOP_ENDLESS_REQUESTS)
+    page.keyboard.press("End")
+    for width in (WINDOW["width"], *random.sample(range(500, 1900), 6)):
+        page.set_viewport_size({"width": width, "height": WINDOW["height"]})
+        page.evaluate("new Promise((done) => requestAnimationFrame(() => setTimeout(done)))")
+        expect(page.locator("[data-key]").first).to_be_attached()
 
 
 def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):

@@ -441,8 +441,13 @@ async function readStores(stores) {
   const rowLines = storeRows(stores).map((row) => countLinesWithin(row, frame));
   const wrappedLines = visible(stores, ".rl-key-columns, footer").map((it) => countLines(it) - 1);
   // The space after the last key stands for the lines of a long row that would lack their key.
-  const { marginBottom, lineHeight } = getComputedStyle(stores.querySelector("[role=list]"));
-  const spareLines = Math.round(Number.parseFloat(marginBottom) / Number.parseFloat(lineHeight));
+  // So does the air around the rows, which is the room that no further row fits into.
+  const style = getComputedStyle(stores.querySelector("[role=list]"));
+  const keysInSight = visible(stores, "[role=listitem]").filter(isInSight).length;
+  const airPx = 2 * keysInSight * Number.parseFloat(style.getPropertyValue("--air"));
+  const linePx = Number.parseFloat(style.lineHeight);
+  const spareLines = Math.round(Number.parseFloat(style.marginBottom) / linePx);
+  const airLines = Math.round(airPx / linePx);
   return {
     headings: readStoreHeadings(stores).map(({ text }) => text),
     hasHeadings: stores
@@ -452,8 +457,10 @@ async function readStores(stores) {
       row.matches(":has(.rl-values > * + * > small:first-child:empty)"),
     ),
     isStacked: stores.querySelector("[data-key] small:first-child:not(:empty)") !== null,
-    keysInSight: visible(stores, "[role=listitem]").filter(isInSight).length,
-    linesInSight: [...rowLines, ...wrappedLines, spareLines].reduce((sum, count) => sum + count),
+    keysInSight,
+    linesInSight: [...rowLines, ...wrappedLines, spareLines, airLines].reduce(
+      (sum, count) => sum + count,
+    ),
     hasLongText:
       rowLines.some((count) => count > 1) || wrappedLines.some(Boolean) || spareLines > 0,
     rows: await scrollThroughKeys(stores),

@@ -57,7 +57,7 @@ test("at any width, a value keeps its difference and whole numbers, and a cut ha
   }
 });
 
-test("a stacked value is called equal only if no store that lags can be hidden", () => {
+test("a value is called equal only if no store that lags can be hidden", () => {
   const labels = new Set();
   for (let seed = 0; seed < 300; seed++) {
     const below = randomIntegers(seed);
@@ -72,10 +72,11 @@ test("a stacked value is called equal only if no store that lags can be hidden",
     if (hidesLag) state.columns[0] = [];
     const plan = new TablePlan();
     plan.update(state, 150 + below(800));
-    if (!plan.layout.isStacked) continue;
-    const [{ holders }] = cellsOf(row, state, plan);
-    assert.equal(holders, hidesLag ? "(newest)" : "all equal", `seed ${seed}`);
-    labels.add(holders);
+    const [{ holders, note }] = cellsOf(row, state, plan);
+    const label = holders ?? note;
+    if (!label) continue;
+    assert.equal(label, hidesLag ? "(newest)" : "all equal", `seed ${seed}`);
+    labels.add(label);
   }
   assert.equal(labels.size, 2);
 });

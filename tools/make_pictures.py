@@ -38,6 +38,7 @@ from browser.notebook_page import (  # noqa: E402
 from helpers.article_raft import COMMITS_EARLIER_TERMS, changed_article  # noqa: E402
 from helpers.example_class import download  # noqa: E402
 
+from widgets import palette  # noqa: E402
 from widgets.example_stories import raft_in_five_minutes  # noqa: E402
 
 LAPTOP = ViewportSize(width=1366, height=657)
@@ -107,16 +108,16 @@ class Label(NamedTuple):
 
 
 LABELS = (
-    Label("follower", ".rl-ring [data-server=S5] .name", rise_px=85),
+    Label("follower", ".rl-ring [data-server=S5] .disc", rise_px=22),
     Label("election timer", ".rl-ring [data-server=S1] .disc", rise_px=25, across=0.8),
-    Label("leader", ".rl-ring [data-server=S2] .disc", rise_px=73),
+    Label("leader", ".rl-ring [data-server=S2] .disc", rise_px=30),
     Label("client", ".rl-ring [data-client=C1]", rise_px=35),
     Label("S5's log", "[data-log=S5]", rise_px=-22, across=0.04),
     Label("log entry", "[data-log=S5] [data-index='2']", rise_px=-22),
     Label("commit index", "[data-log=S5] [data-index='3']", rise_px=-22, across=1),
     Label("in all five stores", ".rl-kv [data-key=mykey] [data-value]", rise_px=-60),
 )
-LABEL_COLOUR = "#a63603"
+LABEL_COLOUR = palette.LIGHT.ink
 LABEL_MARGIN_PX = 36
 
 

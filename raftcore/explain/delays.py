@@ -4,7 +4,7 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
-from raftcore.explain.connectivity import is_running, missing_voters, reachable_voters
+from raftcore.explain.connectivity import missing_voters
 from raftcore.explain.disruption import (
     deposing_servers,
     disconnected_candidates,
@@ -12,6 +12,7 @@ from raftcore.explain.disruption import (
 )
 from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait
 from raftcore.explain.queues import is_catch_up_limited, longest_queue
+from raftcore.facts.reach import is_running, reachable_voters
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.regions import distance_ms

@@ -13,15 +13,7 @@ from msgspec.structs import replace
 
 from raftcore._support.natural_order import sorted_naturally
 from raftcore._support.persistent_map import Map
-from raftcore.explain.connectivity import (
-    can_commit,
-    connected_groups,
-    leaders_by_term,
-    may_campaign,
-    missing_voters,
-    reachable_voters,
-    voters_for,
-)
+from raftcore.explain.connectivity import leaders_by_term, may_campaign, missing_voters, voters_for
 from raftcore.explain.delays import find_delays, unfit_settings
 from raftcore.explain.obstacles import (
     Kind,
@@ -32,6 +24,7 @@ from raftcore.explain.obstacles import (
     obstacles_to,
     stopped_among,
 )
+from raftcore.facts.reach import can_commit, connected_groups, reachable_voters
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, Address, ServerId
 from raftcore.vocabulary.quorum import is_quorum

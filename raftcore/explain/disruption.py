@@ -1,8 +1,9 @@
 """Finds servers whose elections depose the leaders of the cluster (thesis 4.2.3)."""
 
-from raftcore.explain.connectivity import has_enough_support, is_running, reachable_voters
+from raftcore.explain.connectivity import has_enough_support
 from raftcore.explain.eligible_leaders import has_disruptive_server, is_healthy
 from raftcore.explain.obstacles import Kind, Obstacle
+from raftcore.facts.reach import is_running, reachable_voters
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
 from raftcore.vocabulary.quorum import is_quorum

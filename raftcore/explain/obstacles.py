@@ -5,7 +5,7 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from raftcore.explain.connectivity import is_running, problem_between
+from raftcore.facts.reach import is_running, problem_between
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, Index, ServerId
 from raftcore.vocabulary.connection import LinkProblem

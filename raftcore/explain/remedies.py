@@ -4,11 +4,12 @@ from collections.abc import Sequence
 from math import comb
 
 from raftcore._support.natural_order import sorted_naturally
-from raftcore.explain.connectivity import has_poor_links, names_text, possible_followers
+from raftcore.explain.connectivity import has_poor_links, names_text
 from raftcore.explain.diagnosis import Diagnosis, Outlook, Repair
 from raftcore.explain.obstacles import Kind
 from raftcore.explain.queues import queue_advice
 from raftcore.explain.short_timers import timer_advice
+from raftcore.facts.reach import possible_followers
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.quorum import is_quorum

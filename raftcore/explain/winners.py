@@ -10,8 +10,9 @@ from collections.abc import Collection, Iterator
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
-from raftcore.explain.connectivity import has_enough_support, is_running, may_campaign, voters_for
+from raftcore.explain.connectivity import has_enough_support, may_campaign, voters_for
 from raftcore.explain.eligible_leaders import eligible_leaders
+from raftcore.facts.reach import is_running
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot

@@ -22,7 +22,7 @@ from raftcore.trace.commit_record import CommitRecord
 from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.history_fold import HISTORY_FOLDS, HistoryFold
 from raftcore.trace.log_view import LogView
-from raftcore.trace.server_fold import SERVER_FOLDS, snapshot_installed
+from raftcore.trace.server_fold import SERVER_FOLDS, snapshot_installed, without_answers
 from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import (
@@ -51,6 +51,7 @@ from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
+    PreVote,
     PreVoteReply,
     TimeoutNow,
 )
@@ -65,6 +66,7 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.reasons import STALE_TERM, Reason
 
 ClusterFold = Callable[[ClusterView, Any], ClusterView]
+VoteReply = RequestVoteReply | PreVoteReply
 
 COMPLETED_KEPT = 8
 """The number of results in `ClusterView.completed`."""
@@ -99,6 +101,10 @@ def _rule_names(rules: Iterable[CustomRule], other_names: Iterable[str] = ()) ->
 def apply_event(view: ClusterView, event: Event) -> ClusterView:
     """The view after the event."""
     return FOLDS[type(event)](view, event)
+
+
+def _with_server(view: ClusterView, server: ServerView) -> ClusterView:
+    return replace(view, servers={**view.servers, server.id: server})
 
 
 def _of_server(
@@ -270,31 +276,78 @@ def _vote_granted(view: ClusterView, event: ev.VoteGranted) -> ClusterView:
         return view
     if event.server in candidate.granted:
         return view
-    candidate = replace(candidate, granted=(*candidate.granted, event.server))
-    return replace(view, servers={**view.servers, event.candidate: candidate})
+    return _with_server(view, replace(candidate, granted=(*candidate.granted, event.server)))
 
 
 def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
-    """Record the refusal at the candidate, if it is still asking for that vote or pre-vote."""
-    candidate = view.servers.get(event.candidate)
-    if candidate is None:  # a custom rule invented it
-        return replace(view, at_ms=event.at_ms)
-    wants_pre_votes = candidate.pre_votes != ()
-    wanted_term = candidate.current_term + 1 if wants_pre_votes else candidate.current_term
-    if event.term != wanted_term or event.pre_vote != wants_pre_votes:
-        return replace(view, at_ms=event.at_ms)
-    candidate = replace(candidate, denied=candidate.denied.set(event.server, event.reason))
-    return replace(view, at_ms=event.at_ms, servers={**view.servers, event.candidate: candidate})
+    """Record the refusal at the candidate, if it is still asking for that vote.
+
+    A refused pre-vote is recorded when the reply is sent, since only that names its round.
+    """
+    view = replace(view, at_ms=event.at_ms)
+    candidate = view.servers.get(event.candidate)  # a custom rule may have invented it
+    if candidate is None or event.pre_vote or not _asks_for_votes(candidate, event.term):
+        return view
+    denied = candidate.denied.set(event.server, event.reason)
+    return _with_server(view, replace(candidate, denied=denied))
+
+
+def _asks_for_votes(server: ServerView, term: Term) -> bool:
+    return server.role is CANDIDATE and server.current_term == term and not server.pre_votes
+
+
+def _is_for_present_request(candidate: ServerView, voter: Address, reply: VoteReply) -> bool:
+    """Whether the candidate is still asking for the vote or pre-vote that this reply is about."""
+    if isinstance(reply, PreVoteReply):
+        is_same_round = reply.asked_ms == candidate.asked_ms
+        return is_same_round and reply.next_term == candidate.current_term + 1
+    if reply.vote_granted:
+        return _asks_for_votes(candidate, reply.term)
+    # A refusal has the voter's term, and not that of the election.
+    if candidate.pre_votes or voter not in candidate.denied:
+        return False
+    return reply.reason in (None, candidate.denied[voter])
+
+
+def _with_pre_vote_round(view: ClusterView, name: Address, request: PreVote) -> ClusterView:
+    candidate = view.servers[name]
+    if not candidate.pre_votes or candidate.asked_ms == request.asked_ms:
+        return view
+    return _with_server(view, without_answers(candidate, request.asked_ms))
+
+
+def _with_sent_answer(view: ClusterView, event: ev.MessageSent, reply: VoteReply) -> ClusterView:
+    """Record at the candidate that a voter has sent its vote, or its answer to a PreVote."""
+    candidate = view.servers.get(event.target)
+    if candidate is None or not _is_for_present_request(candidate, event.source, reply):
+        return view
+    if reply.vote_granted:
+        return _with_server(view, replace(candidate, cast=(*candidate.cast, event.source)))
+    denied = candidate.denied.set(event.source, reply.reason or Reason.UNKNOWN)
+    return _with_server(view, replace(candidate, denied=denied))
 
 
 def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
     view = replace(view, at_ms=event.at_ms, messages=view.messages.set(event.id, event))
-    request = event.message
-    if type(request) is TimeoutNow:
-        return _with_void_lease(view, event.source, request.term)
-    is_duplicate = event.copy_of != 0
-    if type(request) is not ClientRequest or is_duplicate:
+    message = event.message
+    if type(message) is AppendEntries or type(message) is AppendEntriesReply:
+        return view  # most messages, so they skip the other tests
+    if type(message) is TimeoutNow:
+        return _with_void_lease(view, event.source, message.term)
+    if event.copy_of:
         return view
+    if type(message) is ClientRequest:
+        return _with_client_request(view, event, message)
+    if type(message) is PreVote:
+        return _with_pre_vote_round(view, event.source, message)
+    if type(message) is RequestVoteReply or type(message) is PreVoteReply:
+        return _with_sent_answer(view, event, message)
+    return view
+
+
+def _with_client_request(
+    view: ClusterView, event: ev.MessageSent, request: ClientRequest
+) -> ClusterView:
     operation = view.pending.get(request.client_id)
     if operation is None:
         return view
@@ -312,7 +365,7 @@ def _with_void_lease(view: ClusterView, name: Address, term: Term) -> ClusterVie
     leader = view.servers.get(name)
     if leader is None or leader.role is not LEADER or leader.current_term != term:
         return view
-    return replace(view, servers={**view.servers, name: replace(leader, is_lease_void=True)})
+    return _with_server(view, replace(leader, is_lease_void=True))
 
 
 def _message_rescheduled(view: ClusterView, event: ev.MessageRescheduled) -> ClusterView:
@@ -397,49 +450,53 @@ def _with_request_event(
 
 
 def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> ClusterView:
-    """Remove the message from the network.
-
-    While reads wait at a leader, also record which round the follower answered (thesis 6.4).
-    """
+    """Remove the message from the network, and record at its receiver what it has brought."""
     view = _message_gone(view, event)
     message = event.message
     if (type(message) is AppendEntries and message.entries) or type(message) is InstallSnapshot:
         return _with_offer(view, event.target, message)
+    if type(message) is AppendEntriesReply:
+        return _with_follower_reply(
+            view, event, message, message.match_index if message.success else 0
+        )
+    if type(message) is InstallSnapshotReply:
+        index = message.last_included_index if message.installed else 0
+        return _with_follower_reply(view, event, message, index)
     if type(message) is RequestVoteReply or type(message) is PreVoteReply:
         return _with_vote_reply(view, event, message)
-    if type(message) is not AppendEntriesReply and type(message) is not InstallSnapshotReply:
-        return view
+    return view
+
+
+def _with_follower_reply(
+    view: ClusterView,
+    event: ev.MessageDelivered,
+    reply: AppendEntriesReply | InstallSnapshotReply,
+    confirmed_index: Index,
+) -> ClusterView:
+    """Record what the follower confirms and, while reads wait, its round (thesis 6.4)."""
     leader = view.servers.get(event.target)
-    if leader is None or not leader.reads:
+    if leader is None or leader.role is not LEADER or reply.term != leader.current_term:
         return view
-    if message.term != leader.current_term or message.reason is STALE_TERM:
+    if confirmed_index > leader.confirmed.get(event.source, 0):
+        leader = replace(leader, confirmed=leader.confirmed.set(event.source, confirmed_index))
+        view = _with_server(view, leader)
+    if not leader.reads or reply.reason is STALE_TERM:
         return view
-    latest_round = max(message.round, leader.answered.get(message.follower_id, 0))
-    leader = replace(leader, answered=leader.answered.set(message.follower_id, latest_round))
-    return replace(view, servers={**view.servers, event.target: leader})
+    latest_round = max(reply.round, leader.answered.get(reply.follower_id, 0))
+    answered = leader.answered.set(reply.follower_id, latest_round)
+    return _with_server(view, replace(leader, answered=answered))
 
 
 def _with_vote_reply(
-    view: ClusterView, event: ev.MessageDelivered, reply: RequestVoteReply | PreVoteReply
+    view: ClusterView, event: ev.MessageDelivered, reply: VoteReply
 ) -> ClusterView:
-    """Record the reply at the candidate, if it is still asking for that vote or pre-vote."""
+    """Record the reply at the candidate. A later refusal does not take back a vote."""
     candidate = view.servers.get(event.target)
-    if candidate is None:
+    if candidate is None or not _is_for_present_request(candidate, event.source, reply):
         return view
-    if isinstance(reply, PreVoteReply):
-        is_current = bool(candidate.pre_votes) and reply.next_term == candidate.current_term + 1
-    elif candidate.role is not CANDIDATE or candidate.pre_votes:
-        is_current = False
-    elif reply.reason is Reason.LEADER_HEARD:  # Such a voter stays in its own term.
-        is_current = candidate.denied.get(event.source) is reply.reason
-    elif reply.reason is STALE_TERM:
-        is_current = reply.term > candidate.current_term
-    else:
-        is_current = reply.term >= candidate.current_term
-    if not is_current:
-        return view
-    candidate = replace(candidate, replies=candidate.replies.set(event.source, reply.vote_granted))
-    return replace(view, servers={**view.servers, event.target: candidate})
+    is_granted = reply.vote_granted or candidate.replies.get(event.source, False)
+    replies = candidate.replies.set(event.source, is_granted)
+    return _with_server(view, replace(candidate, replies=replies))
 
 
 def _with_offer(
@@ -454,7 +511,7 @@ def _with_offer(
         return view
     if server.offered and _coverage(message) <= _coverage(server.offered):
         return view
-    return replace(view, servers={**view.servers, target: replace(server, offered=message)})
+    return _with_server(view, replace(server, offered=message))
 
 
 def _coverage(message: AppendEntries | InstallSnapshot) -> tuple[Term, Index]:
@@ -524,9 +581,7 @@ def _with_membership_request(view: ClusterView) -> ClusterView:
     if not leaders:
         return view
     leader = max(leaders, key=lambda server: server.current_term)
-    return replace(
-        view, servers={**view.servers, leader.id: replace(leader, changes_membership=True)}
-    )
+    return _with_server(view, replace(leader, changes_membership=True))
 
 
 def _not_shown(view: ClusterView, event: ev.ProgramFailed | ev.ClientPrinted) -> ClusterView:

@@ -28,10 +28,15 @@ def _started(server: ServerView, event: ev.Started) -> ServerView:
     return replace(server, current_term=event.current_term, log=server.log.append(event.entries))
 
 
+def without_answers(server: ServerView, asked_ms: float | None = None) -> ServerView:
+    """The server without the answers to its earlier requests for votes or pre-votes."""
+    return replace(server, asked_ms=asked_ms, cast=(), denied=Map(), replies=Map())
+
+
 def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
     voted_for = server.voted_for if event.term == server.current_term else None
     in_new_role = replace(
-        server,
+        without_answers(server),
         role=event.role,
         current_term=event.term,
         voted_for=voted_for,
@@ -39,14 +44,13 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
         votes=(),
         pre_votes=(),
         granted=(),
-        denied=Map(),
-        replies=Map(),
     )
     if server.role is not Role.LEADER:
         return in_new_role
     return replace(
         in_new_role,
         progress=Map(),
+        confirmed=Map(),
         quorum_heard_ms=None,
         lease_until_ms=None,
         is_lease_void=False,
@@ -58,7 +62,7 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
 
 
 def _leader_recognized(server: ServerView, event: ev.LeaderRecognized) -> ServerView:
-    return replace(server, leader=event.leader, pre_votes=(), denied=Map(), replies=Map())
+    return replace(without_answers(server), leader=event.leader, pre_votes=())
 
 
 def _vote_granted(server: ServerView, event: ev.VoteGranted) -> ServerView:
@@ -78,7 +82,7 @@ def _vote_counted(server: ServerView, event: ev.VoteCounted) -> ServerView:
 def _pre_vote_changed(
     server: ServerView, event: ev.PreVoteStarted | ev.PreVoteWithdrawn
 ) -> ServerView:
-    return replace(server, leader=None, pre_votes=(), denied=Map(), replies=Map())
+    return replace(without_answers(server), leader=None, pre_votes=())
 
 
 def _entries_appended(server: ServerView, event: ev.EntriesAppended) -> ServerView:

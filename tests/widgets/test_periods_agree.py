@@ -10,7 +10,7 @@ import pytest
 from helpers.seeds import seeds
 
 from raftcore import Cluster
-from raftcore.explain.connectivity import can_commit
+from raftcore.facts.reach import can_commit
 from raftcore.vocabulary.errors import ControlError
 from widgets import Timeline
 from widgets.play.branch import Branch

@@ -3,6 +3,7 @@
 import pandas as pd
 from msgspec import Struct
 
+from raftcore.facts.logs import holds
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
@@ -14,7 +15,6 @@ from widgets.play.frame_source import without_fates
 from widgets.text.commands import command_text
 from widgets.text.format import LONGEST
 from widgets.view_data.choices import chosen_indexes
-from widgets.view_data.log_search import holds
 from widgets.view_data.shapes import Picture, Space
 from widgets.views.log.log_picture import LogPictureLayout
 from widgets.views.log.logs import with_saved_logs

@@ -11,20 +11,18 @@ from msgspec import Struct
 
 from raftcore.explain.answer import is_cut_both_ways
 from raftcore.explain.connectivity import (
-    can_commit,
     clause,
     faulty_links_text,
     has_poor_links,
     in_time_suffix,
-    is_running,
     join_clauses,
     leaders_by_term,
-    reachable_voters,
 )
 from raftcore.explain.diagnosis import majority_obstacles, possible_leaders
 from raftcore.explain.election import SLOW_TIMER_MS, first_election_timeout, viable_candidates
 from raftcore.explain.obstacles import Kind, Obstacle, link_problem_of, obstacles_to
 from raftcore.explain.winners import can_win
+from raftcore.facts.reach import can_commit, is_running, reachable_voters
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from raftcore.explain.connectivity import is_running, reachable_voters
+from raftcore.facts.reach import is_running, reachable_voters
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.membership import Configuration

@@ -19,7 +19,7 @@ from typing import Any, TypeAlias
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.explain.connectivity import connected_groups
+from raftcore.facts.reach import connected_groups
 from raftcore.trace.faults import FAULT_EVENTS, Fault, FaultTracker
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, Leadership, LeadershipTracker
 from raftcore.trace.run import Run, require_run

@@ -27,7 +27,7 @@ from raftcore.checks.causes import (
     Cause,
 )
 from raftcore.checks.violation import Violation
-from raftcore.explain.connectivity import is_running, reachable_voters
+from raftcore.facts.reach import is_running, reachable_voters
 from raftcore.nodes.diagnosis.exchanges import (
     join_sentences,
     last_received,

@@ -15,7 +15,8 @@ from helpers.seeds import seeds
 from helpers.store_names import servers_named
 
 from raftcore import Cluster, Config, Rules
-from raftcore.explain.connectivity import can_commit
+from raftcore.facts.logs import holds
+from raftcore.facts.reach import can_commit
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from widgets.figures.panels import PanelFigure
@@ -23,7 +24,6 @@ from widgets.figures.shapes_panel import ShapesPanel
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
 from widgets.play.frame_source import without_fates
-from widgets.view_data.log_search import holds
 from widgets.view_data.shapes import Box, Picture, Space, Text
 from widgets.views.log.commit_band import commit_band
 from widgets.views.log.log_lines import log_lines, with_retries

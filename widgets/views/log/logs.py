@@ -11,8 +11,9 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from raftcore.explain.connectivity import can_commit, connected_groups
 from raftcore.explain.fates import Fate, entry_fate, fate_wordings, may_have_lost
+from raftcore.facts.logs import first_conflict, holds
+from raftcore.facts.reach import can_commit, connected_groups
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
@@ -23,7 +24,6 @@ from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.commands import line_text
 from widgets.text.format import clip
 from widgets.text.quorums import shown_configuration
-from widgets.view_data.log_search import first_conflict, holds
 
 LONGEST_LOST_COMMAND = 40
 SHORT_LOST_COMMAND = 24

@@ -10,7 +10,7 @@ from math import inf
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.explain.connectivity import can_commit
+from raftcore.facts.reach import can_commit
 from raftcore.trace.fold import apply_event
 from raftcore.trace.selection import EventTypes
 from raftcore.trace.trace import Trace

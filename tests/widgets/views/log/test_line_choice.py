@@ -8,10 +8,10 @@ import pytest
 
 from raftcore import Cluster
 from raftcore.explain.fates import Fate, entry_fate
+from raftcore.facts.logs import holds
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import Entry
-from widgets.view_data.log_search import holds
 from widgets.view_data.shapes import Space
 from widgets.views.log.line_choice import LineChoice
 from widgets.views.log.log_lines import LogLine

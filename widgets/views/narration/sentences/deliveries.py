@@ -6,6 +6,7 @@ A function's `context` has the other events of the same moment, and the cluster'
 
 from math import inf
 
+from raftcore.facts.logs import holds
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import OpenSession
@@ -29,7 +30,6 @@ from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text
 from widgets.text.messages import message_name
-from widgets.view_data.log_search import holds
 from widgets.views.narration.sentences.moment import EventContext, Narration
 
 DROPS = {

@@ -22,15 +22,12 @@ from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
-    AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
     RequestVoteReply,
 )
-from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 from widgets.play.message_meaning import is_refusal_without_reason
 from widgets.play.run_checker import ViolationReport
@@ -224,27 +221,31 @@ class _Retries(Struct):
 
 
 class _Votes(Struct):
-    """Finds the votes that a candidate needs, and the first refusals because a vote is taken."""
+    """Finds the votes that may elect a candidate, and the first refusals because a vote is taken.
 
-    configurations: dict[ServerId, Configuration]
-    supporters: dict[ServerId, tuple[Term, set[ServerId]]] = field(default_factory=dict)
-    """For each candidate, the term of its latest election and who has voted for it."""
+    Which votes make the majority is known only when they arrive, and the candidate becomes leader.
+    So each vote that is cast before then is notable.
+    """
+
+    open_terms: dict[ServerId, Term] = field(default_factory=dict)
+    """For each server, the term of its latest election, unless it has won that."""
+    latest_votes: dict[ServerId, tuple[ServerId, Term]] = field(default_factory=dict)
+    """For each server, the candidate and the term of its latest vote."""
     refused_terms: dict[bool, Term] = field(default_factory=dict)
     """The term of the latest refusal, by whether the server was a rival of the candidate."""
 
+    def record_role(self, change: events.RoleChanged) -> None:
+        if change.role is Role.CANDIDATE:
+            self.open_terms[change.server] = change.term
+        elif change.role is Role.LEADER:
+            self.open_terms.pop(change.server, None)
+
     def record_vote(self, vote: events.VoteGranted) -> bool:
-        """Record a vote, and return whether it is for another server that lacked a majority."""
-        term, voters = self.supporters.get(vote.candidate, (0, set()))
-        if vote.term < term:
-            return False
-        if vote.term > term:
-            voters = {vote.candidate}
-            self.supporters[vote.candidate] = (vote.term, voters)
-        configuration = self.configurations.get(vote.candidate)
-        had_majority = configuration is not None and is_quorum(configuration, voters)
-        is_new = vote.server not in voters
-        voters.add(vote.server)
-        return is_new and not had_majority
+        """Record a vote, and return whether it is a new one for another server that has not won."""
+        is_new = self.latest_votes.get(vote.server) != (vote.candidate, vote.term)
+        self.latest_votes[vote.server] = (vote.candidate, vote.term)
+        is_open = self.open_terms.get(vote.candidate) == vote.term
+        return is_new and is_open and vote.server != vote.candidate
 
     def record_refusal(self, term: Term, *, is_rival: bool) -> bool:
         """Record that a server has already voted, and return whether it is the first such case."""
@@ -257,14 +258,12 @@ class _Context(Struct):
     """The state from earlier events that decides whether the next event is notable."""
 
     faults: FaultTracker
-    votes: _Votes
+    votes: _Votes = field(default_factory=_Votes)
     leaderships: LeadershipTracker = field(default_factory=LeadershipTracker)
     non_followers: set[ServerId] = field(default_factory=set)
     retries: _Retries = field(default_factory=_Retries)
     refused: dict[ServerId, Index] = field(default_factory=dict)
     """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
-    received: dict[ServerId, Index] = field(default_factory=dict)
-    """For each server, the prevLogIndex of the latest AppendEntries that reached it."""
     refusal_arrival: tuple[ServerId, ServerId, float] | None = None
     """The leader, the follower and the time of the latest refused AppendEntries' reply."""
     awaiting_piece: set[ServerId] = field(default_factory=set)
@@ -287,7 +286,7 @@ class NotableEvents(TraceReader[_Savepoint]):
     Besides the types in KINDS, these are notable:
 
     - Each change of role, and each new election (Figure 4).
-    - The votes for a candidate, up to the one that makes a majority.
+    - The votes for a candidate, until a majority of them has arrived and it leads.
     - A client's request, its retry after a timeout, and its answer.
     - Refusals: of a vote, of a client that is redirected to the leader, and of AppendEntries. Of
       several equal ones, only the first.
@@ -307,8 +306,7 @@ class NotableEvents(TraceReader[_Savepoint]):
             kind: [] for kind in get_args(NotableKind)
         }
         first = trace.view_after(0)
-        votes = _Votes({name: server.configuration for name, server in first.servers.items()})
-        self._context = _Context(FaultTracker(first.servers, first.config), votes)
+        self._context = _Context(FaultTracker(first.servers, first.config))
         self._has_nodes = first.known < Facts.ALL
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
@@ -332,47 +330,70 @@ class NotableEvents(TraceReader[_Savepoint]):
             self._by_kind[kind] = parent._by_kind[kind][:count]
 
     def _absorb(self, batch: Sequence[Event]) -> None:
-        context = self._context
         for position, event in enumerate(batch, self._position):
             if type(event) in ROUTINE_EVENTS:
                 continue
             if type(event) is events.MessageSent:  # nearly half of all events
-                if type(event.message) is ClientReply:
-                    self._add_reply(event, event.message, position)
-                elif type(event.message) is ClientRequest:
-                    self._add_retry(event, event.message, position)
-                elif type(event.message) in (RequestVoteReply, AppendEntriesReply):
-                    self._add_refusal_by_rule(event, position)
-                continue
-            if type(event) is events.MessageDelivered:
-                if type(event.message) is ClientReply:
-                    context.retries.record_reply(event, event.message)
-                elif type(event.message) is AppendEntries:
-                    context.received[event.target] = event.message.prev_log_index
-                elif type(event.message) is AppendEntriesReply:
-                    if not event.message.success:
-                        context.refusal_arrival = (event.target, event.source, event.at_ms)
-                elif type(event.message) is InstallSnapshot:
-                    self._add_first_piece(event, event.message, position)
-                continue
-            if type(event) in LEADERSHIP_EVENTS:
-                self._absorb_role(event, position)
-            if type(event) in LOG_EVENTS:
-                kind = self._absorb_log_event(event, position)
+                kind = self._absorb_sent(event, position)
+            elif type(event) is events.MessageDelivered:
+                kind = self._absorb_delivery(event)
             else:
-                kind = (
-                    KINDS.get(type(event))
-                    or self._absorb_client_event(event)
-                    or self._absorb_cluster_event(event)
-                )
-            if type(event) in CATCH_UP_EVENTS:
-                catches_up = context.catch_ups.absorb(event, context.leaderships.current)
-                if catches_up and not kind:
-                    kind = "catch-up"
+                kind = self._absorb_change(event, position)
             if kind:
-                self._by_kind[kind].append(NotableEvent(position, event.at_ms, kind))
-            if type(event) in FAULT_EVENTS and context.faults.absorb(event):
+                self._add(kind, event, position)
+            if type(event) in FAULT_EVENTS and self._context.faults.absorb(event):
                 self._add_fault(event, position)
+
+    def _add(self, kind: NotableKind, event: Event, position: int) -> None:
+        self._by_kind[kind].append(NotableEvent(position, event.at_ms, kind))
+
+    def _absorb_sent(self, event: events.MessageSent, position: int) -> NotableKind | None:
+        """Track what is sent, and return the event's kind if it is notable."""
+        message = event.message
+        if type(message) is ClientRequest:
+            return "request" if self._context.retries.record_request(event, message) else None
+        if type(message) is ClientReply and message.sequence_num > 0:  # not about a session
+            if message.is_answer:
+                self._add_answered_commit(event)
+            return "refusal" if message.reason is Reason.NOT_LEADER and message.leader_id else None
+        if type(message) is RequestVoteReply and is_refusal_without_reason(message):
+            # A user's rule leaves only this reply. Another Raft's refusals have events.
+            return None if self._has_nodes or event.copy_of else "refusal"
+        return None
+
+    def _absorb_delivery(self, event: events.MessageDelivered) -> NotableKind | None:
+        """Track what arrives, and return the event's kind if it is notable."""
+        context = self._context
+        message = event.message
+        if type(message) is AppendEntriesReply and not message.success:
+            context.refusal_arrival = (event.target, event.source, event.at_ms)
+        elif type(message) is ClientReply:
+            context.retries.record_reply(event, message)
+        elif type(message) is InstallSnapshot and message.data and not message.offset:
+            is_awaited = event.target in context.awaiting_piece
+            context.awaiting_piece.discard(event.target)
+            # The only piece is notable when it is installed.
+            return "snapshot" if is_awaited and not message.done else None
+        return None
+
+    def _absorb_change(self, event: Event, position: int) -> NotableKind | None:
+        """Track any other event, and return its kind if it is notable."""
+        context = self._context
+        if type(event) in LEADERSHIP_EVENTS:
+            self._absorb_role(event, position)
+        if type(event) in LOG_EVENTS:
+            kind = self._absorb_log_event(event, position)
+        else:
+            kind = (
+                KINDS.get(type(event))
+                or self._absorb_client_event(event)
+                or self._absorb_cluster_event(event)
+            )
+        if type(event) in CATCH_UP_EVENTS:
+            catches_up = context.catch_ups.absorb(event, context.leaderships.current)
+            if catches_up and not kind:
+                return "catch-up"
+        return kind
 
     def _absorb_role(self, event: Event, position: int) -> None:
         """Track the roles, and add a transition of Figure 4."""
@@ -385,7 +406,8 @@ class NotableEvents(TraceReader[_Savepoint]):
         else:
             context.non_followers.add(event.server)
         if type(event) is events.RoleChanged and not (was_follower and is_follower):
-            self._by_kind["election"].append(NotableEvent(position, event.at_ms, "election"))
+            context.votes.record_role(event)
+            self._add("election", event, position)
         if context.leaderships.absorb(event):
             context.inherited = _InheritedEntries(context.inherited.committed)
 
@@ -435,7 +457,6 @@ class NotableEvents(TraceReader[_Savepoint]):
                 context.refused[server] = prev_log_index
                 return "refusal"
             case events.ConfigurationChanged(server=server, index=index):
-                context.votes.configurations[server] = event.configuration
                 return "membership" if index and server in context.leaderships.current else None
             case events.Acted(action=action) if not isinstance(action, QUIET_ACTIONS):
                 return "membership" if isinstance(action, MEMBERSHIP_ACTIONS) else "action"
@@ -472,48 +493,11 @@ class NotableEvents(TraceReader[_Savepoint]):
                 return "apply" if is_first_to_apply else None
         return None
 
-    def _add_refusal_by_rule(self, send_event: events.MessageSent, position: int) -> None:
-        """Add a refusal that is only a reply. Those of another Raft have their own events."""
-        reply = send_event.message
-        if self._has_nodes or send_event.copy_of or not is_refusal_without_reason(reply):
-            return
-        if type(reply) is AppendEntriesReply:
-            context = self._context
-            prev_log_index = context.received.get(send_event.source, 0)
-            if context.refused.get(send_event.source) == prev_log_index:
-                return
-            context.refused[send_event.source] = prev_log_index
-        self._by_kind["refusal"].append(NotableEvent(position, send_event.at_ms, "refusal"))
-
-    def _add_first_piece(
-        self, delivery: events.MessageDelivered, piece: InstallSnapshot, position: int
-    ) -> None:
-        awaiting_piece = self._context.awaiting_piece
-        if delivery.target not in awaiting_piece or piece.offset or not piece.data:
-            return
-        awaiting_piece.remove(delivery.target)
-        if not piece.done:  # The only piece is notable when it is installed.
-            self._by_kind["snapshot"].append(NotableEvent(position, delivery.at_ms, "snapshot"))
-
-    def _add_retry(
-        self, send_event: events.MessageSent, request: ClientRequest, position: int
-    ) -> None:
-        if self._context.retries.record_request(send_event, request):
-            self._by_kind["request"].append(NotableEvent(position, send_event.at_ms, "request"))
-
-    def _add_reply(self, send_event: events.MessageSent, reply: ClientReply, position: int) -> None:
-        """Add a refusal that names the leader, or the commit that an answer follows from.
-
-        Replies about a session are not notable.
-        """
-        if reply.sequence_num <= 0:
-            return
-        if reply.reason is Reason.NOT_LEADER and reply.leader_id:
-            self._by_kind["refusal"].append(NotableEvent(position, send_event.at_ms, "refusal"))
+    def _add_answered_commit(self, answer: events.MessageSent) -> None:
+        """Add the commit that an answer follows from."""
         context = self._context
-        commit = context.write.commit_that_caused(send_event)
-        is_listed = commit in self._by_kind["commit"][-1:]
-        if commit and reply.is_answer and not is_listed:
+        commit = context.write.commit_that_caused(answer)
+        if commit and commit not in self._by_kind["commit"][-1:]:
             self._by_kind["commit"].append(commit)
             context.write.answered_index = context.inherited.committed
 

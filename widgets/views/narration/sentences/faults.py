@@ -9,9 +9,9 @@ from collections.abc import Callable
 from typing import Any
 
 from raftcore.staging import HOLDING_DELAY_MS
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions, events
-from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 from widgets.text.commands import action_text, command_text, timing_text
 from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
@@ -62,7 +62,7 @@ def halted(event: events.Halted, context: EventContext) -> Narration:
 
 
 def restarted(event: events.Restarted, context: EventContext) -> Narration:
-    """A server runs again, with what its disk has kept."""
+    """A server runs again, with what its files have kept."""
     last_index = event.kept_index + len(event.entries)
     server = context.server(event.server)
     if server.wiped:
@@ -71,16 +71,24 @@ def restarted(event: events.Restarted, context: EventContext) -> Narration:
             "which Raft assumes never happens. Figure 2"
         )
         return Narration(text, (event.server,))
+    # A process that was killed leaves files that may not be on the disk yet.
+    keeper = "files" if server.killed else "disk"
     log = f"its log up to entry {last_index}" if last_index else "an empty log"
-    if last_index < server.log.last_index:
-        verb = "was" if last_index + 1 == server.log.last_index else "were"
-        synced_clause = f", which {verb} synced," if last_index < server.synced_index else ""
-        log += f"; {entries_text(last_index + 1, server.log.last_index)}{synced_clause} {verb} lost"
-    text = (
-        f"{event.server} restarts as a follower. Its disk kept term {event.current_term} and "
-        f"{log}. Figure 2"
-    )
-    return Narration(text, (event.server,))
+    text = f"{event.server} restarts as a follower. Its {keeper} kept term {event.current_term}"
+    return Narration(f"{text} and {log}{_risk_text(server, last_index)}. Figure 2", (event.server,))
+
+
+def _risk_text(server: ServerView, last_index: Index) -> str:
+    """A clause on the entries that a restart has lost, or that a power failure still may."""
+    old_last_index = server.log.last_index
+    if last_index < old_last_index:
+        verb = "was" if last_index + 1 == old_last_index else "were"
+        synced_clause = f", which {verb} synced," if server.synced_index >= old_last_index else ""
+        return f"; {entries_text(last_index + 1, old_last_index)}{synced_clause} {verb} lost"
+    if server.killed and server.synced_index < last_index:
+        verb = "is" if server.synced_index + 1 == last_index else "are"
+        return f"; {entries_text(server.synced_index + 1, last_index)} {verb} not synced yet"
+    return ""
 
 
 def created(event: events.Created, context: EventContext) -> Narration:

@@ -1,0 +1,119 @@
+"""Finds what a server did in one go, and everything that can have caused it.
+
+A server handles a message as it arrives. While it is paused or its disk syncs, messages wait
+instead, and it then handles them all in order, and last of all a timer that has run out. The trace
+does not mark where one of those steps ends and the next begins.
+"""
+
+from typing import TypeAlias
+
+from msgspec import Struct
+
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import ChangeMembership, TimeOut, TransferLeadership
+from raftcore.vocabulary.basic_types import Address
+
+MAX_EVENTS = 20_000
+"""How far a search goes back. What has waited for longer than this has an unknown effect."""
+
+
+class Timeout(Struct, frozen=True):
+    """The server's timer ran out, or a TimeOut action ended it."""
+
+
+Cause: TypeAlias = ev.MessageDelivered | ev.Synced | Timeout | None
+
+# A server takes no step with these events, so messages may be waiting both before and after them.
+_PASSIVE = (
+    ev.TimerSet,
+    ev.Paused,
+    ev.Resumed,
+    ev.Synced,
+    ev.ClockRateChanged,
+    ev.DiskChanged,
+    ev.DiskDamaged,
+)
+
+
+class Burst(Struct, frozen=True):
+    """Consecutive events of one server at one time.
+
+    Attributes:
+        positions: Those of the events. The first may be the delivery, or the end of the wait.
+        causes: What the server handled, in order. None stands for anything that is not known.
+        held_from: If the burst sends replies that have waited for a sync, a position in the burst
+            that began the sync.
+    """
+
+    server: Address
+    positions: range
+    causes: list[Cause]
+    held_from: int | None = None
+
+
+def burst_at(trace: Trace, position: int) -> Burst:
+    """The burst with this event, which is a server's own, or a message to or from a server."""
+    event = trace[position]
+    server = event.target if isinstance(event, ev.MessageDelivered) else _actor(event)
+    assert server
+    start = position
+    while start and _continues(trace[start - 1], trace[start], server):
+        start -= 1
+    end = position + 1
+    while end < len(trace) and _continues(trace[end - 1], trace[end], server):
+        end += 1
+    causes, held_from = _causes(trace, start, server)
+    timer_ms = trace.view_after(start).servers[server].timer_ms
+    if timer_ms and timer_ms[1] <= event.at_ms:
+        causes.append(Timeout())
+    return Burst(server, range(start, end), causes or [None], held_from)
+
+
+def _actor(event: ev.Event) -> Address | None:
+    if isinstance(event, ev.ServerEvent):
+        return event.server
+    return event.source if isinstance(event, ev.MessageSent | ev.MessageRescheduled) else None
+
+
+def _continues(previous: ev.Event, event: ev.Event, server: Address) -> bool:
+    if isinstance(event, ev.Synced | ev.Resumed) or previous.at_ms != event.at_ms:
+        return False
+    is_delivery = isinstance(previous, ev.MessageDelivered) and previous.target == server
+    return _actor(event) == server and (is_delivery or _actor(previous) == server)
+
+
+def _causes(trace: Trace, start: int, server: Address) -> tuple[list[Cause], int | None]:
+    event = trace[start]
+    if isinstance(event, ev.MessageDelivered):
+        return [event], None
+    if isinstance(event, ev.Synced | ev.Resumed):
+        return _waiting_causes(trace, start, server)
+    previous = trace[max(start - 1, 0)]
+    if not isinstance(previous, ev.Acted) or previous.at_ms != event.at_ms:
+        return [], None
+    is_forced = isinstance(previous.action, TimeOut) and previous.action.server == server
+    return [Timeout() if is_forced else None], None
+
+
+def _waiting_causes(trace: Trace, end: int, server: Address) -> tuple[list[Cause], int | None]:
+    """What has waited for the end of a pause or a sync at this position."""
+    deliveries: list[Cause] = []
+    sync: ev.Synced | None = None
+    for position in range(end, max(end - MAX_EVENTS, -1), -1):
+        event = trace[position]
+        if isinstance(event, ev.MessageDelivered):
+            if event.target == server:
+                deliveries.append(event)
+        elif isinstance(event, ev.Acted):
+            if isinstance(event.action, TimeOut | ChangeMembership | TransferLeadership):
+                deliveries.append(None)
+        elif not isinstance(event, ev.ServerEvent) or event.server != server:
+            continue
+        elif isinstance(event, ev.Synced) and not sync:
+            sync = event
+        elif isinstance(event, ev.Paused) and not sync:
+            return deliveries[::-1], None
+        elif not isinstance(event, _PASSIVE):
+            return [sync, *reversed(deliveries)], position
+    return [None], None

@@ -23,8 +23,8 @@ packages = ["raftcore", "widgets"]
 pythonpath = ["."]
 """
 
-# Without our changes, mutmut would skip the property, mutate the sentence, and remove the
-# parentheses together with `not`, which is a syntax error.
+# Without our changes, mutmut would skip the property, and mutate the sentence. Removing the
+# parentheses together with `not` would be a syntax error.
 TERM = """
 class Term:
     number = 1
@@ -93,6 +93,21 @@ def test_first():
 def test_second():
     Term().following
     assert terms
+"""
+
+SENTENCE = """
+def needs(server: str, votes: int) -> str:
+    return (
+        "A candidate waits. "
+        f"{server} needs {3 - votes:,d} more votes."
+    )
+"""
+
+TEST_OF_HALF_THE_SENTENCE = """
+from widgets.sentence import needs
+
+def test_the_number():
+    assert "needs 2 more" in needs("S1", 1)
 """
 
 PROJECT = {
@@ -164,6 +179,20 @@ def test_only_the_functions_that_changed_since_a_commit_are_mutated(project):
     for count in ("2 mutants", "1 killed", "1 not called"):
         assert count in output
     assert changed_lines(output) == ["return False"]
+
+
+def test_the_values_in_a_sentence_are_mutated_but_not_its_words(project):
+    changes = {
+        "widgets/sentence.py": SENTENCE,
+        "tests/widgets/test_sentence.py": TEST_OF_HALF_THE_SENTENCE,
+    }
+    write(project, changes)
+
+    output = run_tool(project, "widgets")
+
+    for count in ("4 mutants", "3 killed", "1 survived"):  # killed: 4 - votes, 3 + votes, and 0
+        assert count in output
+    assert changed_lines(output) == ['f"{0} needs {3 - votes:,d} more votes."']
 
 
 def test_a_test_that_fails_anyway_kills_no_mutant(project):

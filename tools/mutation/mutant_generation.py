@@ -2,15 +2,17 @@
 
 mutmut sees each function alone and without its decorators, since it would skip a decorated one.
 Strings that contain a space are not mutated, since the tests do not check the wording of sentences.
+The expressions inside an f-string are, since a wrong value makes a sentence false.
 """
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 from difflib import unified_diff
 from functools import cached_property
 from hashlib import sha256
 
 import libcst as cst
-from mutmut.mutation import file_mutation
+from mutmut.mutation import file_mutation, mutators
 
 from tools.mutation.functions import Function
 
@@ -47,9 +49,19 @@ class Mutant:
 def mutants_of(function: Function) -> list[Mutant]:
     """All mutants of a function, including those that mypy would reject."""
     file_mutation.MutationVisitor = _Visitor
+    field_operator = (cst.FormattedStringExpression, "field", _replace_field)
+    file_mutation.mutation_operators = [*mutators.mutation_operators, field_operator]
     code = function.class_line + function.source
     module, mutations, _, _ = file_mutation.create_mutations(str(function.path), code)
     return [Mutant(function, number, module, mutation) for number, mutation in enumerate(mutations)]
+
+
+def _replace_field(field: cst.FormattedStringExpression) -> Iterator[cst.CSTNode]:
+    """Replace a value in an f-string with 0, which suits most formats.
+
+    None of mutmut's own operators changes a plain name, as in `f"{leader} steps down"`.
+    """
+    yield field.with_changes(expression=cst.Integer("0"))
 
 
 def _is_sentence(node: cst.CSTNode) -> bool:
@@ -60,7 +72,8 @@ def _is_sentence(node: cst.CSTNode) -> bool:
 
 class _Visitor(file_mutation.MutationVisitor):
     def _skip_node_and_children(self, node: cst.CSTNode) -> bool:
-        return _is_sentence(node) or super()._skip_node_and_children(node)
+        is_wording = isinstance(node, cst.SimpleString) and _is_sentence(node)
+        return is_wording or super()._skip_node_and_children(node)
 
     def _create_mutations(self, node: cst.CSTNode) -> None:
         before = len(self.mutations)
@@ -70,12 +83,6 @@ class _Visitor(file_mutation.MutationVisitor):
             for mutation in self.mutations[before:]
             if not _removes_sentence(node, mutation.mutated_node)
         ]
-        if isinstance(node, cst.UnaryOperation) and node.lpar:
-            # mutmut removes the parentheses of `(not x)` too, but `x` may span several lines.
-            for mutation in self.mutations[before:]:
-                mutation.mutated_node = mutation.mutated_node.with_changes(
-                    lpar=node.lpar, rpar=node.rpar
-                )
 
 
 def _removes_sentence(node: cst.CSTNode, mutated: cst.CSTNode) -> bool:

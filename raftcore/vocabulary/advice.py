@@ -80,7 +80,9 @@ def _nearby_spellings(owner: str) -> Iterator[dict[str, str]]:
     for neighbour, path in NEIGHBOURS.get(owner, {}).items():
         # The neighbours are in the layers above this one, and some are slow to import.
         kind = getattr(import_module("raftcore"), neighbour)
-        names = [name for name in getattr(kind, "__all__", dir(kind)) if not name.startswith("_")]
+        is_keyword = owner.endswith("()")
+        members = kind.__struct_fields__ if is_keyword else getattr(kind, "__all__", dir(kind))
+        names = [name for name in members if not name.startswith("_")]
         yield {
             spelling: path.format(call) if call in names else call
             for spelling, call in _spellings(names, neighbour).items()

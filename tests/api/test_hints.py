@@ -1,6 +1,7 @@
 """Every hint is reached by its words, and names a call that runs."""
 
 import inspect
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -9,8 +10,9 @@ import pytest
 
 import raftcore
 import widgets
-from raftcore import Cluster, Config, ConfigError, Store, checks, study
+from raftcore import Cluster, Config, ConfigError, Rules, Store, checks, study
 from raftcore.vocabulary.hints import HINTS, MAIN_NAMES, NEIGHBOURS
+from raftcore.vocabulary.read_only import WRITING_METHODS
 from widgets import figures
 
 OWNERS = [owner for owner in HINTS if owner]
@@ -113,6 +115,45 @@ def test_a_hint_for_any_owner_leads_from_an_unknown_name_to_a_real_one():
         owners_names = [names for names in groups if name in names]
         assert owners_names, name
         assert set(guesses.split()).isdisjoint(set().union(*owners_names))
+
+
+def all_guesses() -> set[str]:
+    """The names that users try for any owner, and the real names of all neighbours."""
+    guesses = {
+        guess for hints in HINTS.values() for text in hints.values() for guess in text.split()
+    }
+    neighbours = {neighbour for paths in NEIGHBOURS.values() for neighbour in paths}
+    names = {name for neighbour in neighbours for name in dir(getattr(raftcore, neighbour))}
+    return {name for name in guesses | names if not name.startswith("_")}
+
+
+@pytest.mark.parametrize("owner", sorted({*OWNERS, *NEIGHBOURS}))
+def test_whatever_is_suggested_for_any_guess_exists(owner: str, lab: widgets.Lab):
+    value = objects(lab)[owner]
+    variables = namespace(lab)
+    real_names = set(inspect.signature(value).parameters if owner.endswith("()") else dir(value))
+    if owner in ("Cluster()", "Config()", "set_config()"):
+        real_names |= set(Config.__struct_fields__)
+    calls = {call for hints in HINTS.values() for call in hints if call not in HINTS[""]}
+    # `dir` leaves out submodules, and members for our own use.
+    unlisted_names = {*object.__dir__(value), *WRITING_METHODS}
+    for guess in sorted(all_guesses() - real_names - unlisted_names):
+        advice = error_text(owner, value, guess).partition("; ")[2]
+        if advice.startswith("did you mean"):
+            assert set(re.findall(r"'(\w+)'", advice)) <= real_names, guess
+        elif rule := re.fullmatch(r"try Cluster\(rules=Rules\((\w+)=…\)\)", advice):
+            assert rule[1] in Rules.__struct_fields__, guess
+        elif advice.startswith("try ") and advice.removeprefix("try ") not in calls:
+            path, _, name = advice.removeprefix("try ").rpartition(".")
+            assert path, f"{guess}: {advice}"
+            assert name in dir(eval(path, variables)), f"{guess}: {advice}"
+
+
+def test_the_alternatives_in_the_comments_of_hints_exist():
+    comments = [call.partition("#")[2] for hints in HINTS.values() for call in hints]
+    names = set(re.findall(r"\w+_\w+|\w+(?=\()", " ".join(comments)))
+    assert names
+    assert names <= {*dir(Cluster()), *CLUSTER_KEYWORDS}
 
 
 def test_every_path_leads_to_the_neighbour(lab: widgets.Lab):

@@ -4,7 +4,7 @@ Two servers are connected unless their link is cut, too lossy or too slow; the e
 `vocabulary/connection.py`.
 """
 
-from collections.abc import Container, Sequence
+from collections.abc import Collection, Container, Sequence
 
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
@@ -55,6 +55,34 @@ def possible_followers(view: ClusterView, leader: ServerView) -> list[ServerId]:
 def can_commit(view: ClusterView, leader: ServerView) -> bool:
     """Whether a quorum can hear this leader, answer it, and is in no later term."""
     return is_running(leader) and is_quorum(leader.configuration, possible_followers(view, leader))
+
+
+def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
+    """The voters that recognise this leader and can answer it, itself among them.
+
+    A voter that is cut off may still recognise this leader, but does not count.
+    """
+    reachable_names = reachable_voters(view, leader, leader.configuration)
+    return {leader.id, *view.followers_of(leader).intersection(reachable_names)}
+
+
+def is_cut(view: ClusterView, first: Address, second: Address) -> bool:
+    """Whether no message gets through between the two, in either direction."""
+    return (first, second) in view.cut_ms and (second, first) in view.cut_ms
+
+
+def is_cut_off_from_all(view: ClusterView, name: ServerId) -> bool:
+    """What "cut off" means in a sentence that does not say from whom."""
+    return all(is_cut(view, name, peer) for peer in view.servers if peer != name)
+
+
+def cut_off_from_majority(
+    sides: Sequence[Collection[ServerId]], configuration: Configuration
+) -> set[ServerId]:
+    """What "cut off" means as a label: on a side of a partition that has no majority."""
+    if len(sides) == 1:
+        return set()
+    return {name for side in sides if not is_quorum(configuration, side) for name in side}
 
 
 def connected_groups(

@@ -8,7 +8,8 @@ from collections.abc import Container, Mapping
 
 from msgspec import Struct
 
-from raftcore.trace.view import ClusterView, ServerView
+from raftcore.trace.fold import VoteReply, is_for_present_request
+from raftcore.trace.view import ClusterView, ServerView, confirmed_indexes
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import majority
@@ -109,15 +110,25 @@ def is_campaigning(server: ServerView) -> bool:
     return seeks_pre_votes(server) or server.role is CANDIDATE
 
 
-def votes(candidate: ServerView) -> Votes:
-    """The votes or pre-votes of a server that campaigns.
+def arrived_votes(candidate: ServerView) -> Tally:
+    """The votes of its term that have reached a candidate, with its own. Pre-votes never count.
 
-    They end with its role, so for a winner pass the server as it was just before it became leader.
+    Late votes can still elect a candidate that has begun to ask for pre-votes again. The votes end
+    with its role, so for a winner pass the server as it was just before it became leader.
     """
-    counted = candidate.pre_votes if seeks_pre_votes(candidate) else candidate.votes
-    has_own_vote = candidate.id in counted or candidate.voted_for == candidate.id
-    own_vote = {candidate.id} if has_own_vote else set()
-    arrived = own_vote | {name for name, is_granted in candidate.replies.items() if is_granted}
+    has_own_vote = candidate.id in candidate.votes or candidate.voted_for == candidate.id
+    own_vote = [candidate.id] if has_own_vote else []
+    return tally(candidate.configuration, {*own_vote, *candidate.arrived})
+
+
+def votes(candidate: ServerView) -> Votes:
+    """The votes or pre-votes that a server is asking for. For a winner, see `arrived_votes`."""
+    if seeks_pre_votes(candidate):
+        counted = candidate.pre_votes
+        arrived = {candidate.id, *(name for name, is_yes in candidate.replies.items() if is_yes)}
+    else:
+        counted = candidate.votes
+        arrived = set(arrived_votes(candidate).counted_voters)
     cast = arrived.union(candidate.cast)
     refused = {name: reason for name, reason in candidate.denied.items() if name not in cast}
     return Votes(
@@ -129,18 +140,25 @@ def votes(candidate: ServerView) -> Votes:
     )
 
 
-def confirmed_indexes(leader: ServerView) -> dict[ServerId, Index]:
-    """How far each server has confirmed the leader's log.
+def flying_votes(view: ClusterView, candidate: ServerView) -> set[ServerId]:
+    """The voters that have a vote for this candidate's present request on its way."""
+    return {
+        event.source
+        for event in view.messages.values()
+        if event.target == candidate.id
+        and isinstance(event.message, VoteReply)
+        and event.message.vote_granted
+        and is_for_present_request(candidate, event.source, event.message)
+    }
+
+
+def confirmations(leader: ServerView, index: Index) -> Tally:
+    """The voters that have confirmed the leader's entry at this index.
 
     A follower has confirmed an entry once its successful reply, of the leader's term and covering
     that entry, has reached the leader. The leader has, once it has synced the entry. A wrong
     follower may confirm what it lacks: `logs.holders` and `logs.storers` say who really has it.
     """
-    return {**leader.confirmed, leader.id: leader.synced_index}
-
-
-def confirmations(leader: ServerView, index: Index) -> Tally:
-    """The voters that have confirmed the leader's entry at this index."""
     return _tally_from(leader, confirmed_indexes(leader), index)
 
 
@@ -161,4 +179,10 @@ def _tally_from(leader: ServerView, indexes: Mapping[ServerId, Index], index: In
 
 def commits_as_raft(view: ClusterView, leader: ServerView) -> bool:
     """Whether the leader is known to commit by Figure 2, once a majority has confirmed an entry."""
-    return not leader.node and view.uses(*COMMIT_RULES)
+    if leader.node or not view.uses(*COMMIT_RULES):
+        return False
+    # Any other rule may write a matchIndex too, such as a wrong `start_leading`.
+    return not view.replaced_rules or all(
+        progress.match_index <= leader.confirmed.get(name, 0)
+        for name, progress in leader.progress.items()
+    )

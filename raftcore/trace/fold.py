@@ -274,9 +274,8 @@ def _vote_granted(view: ClusterView, event: ev.VoteGranted) -> ClusterView:
     candidate = view.servers.get(event.candidate)
     if candidate is None or candidate.current_term != event.term:
         return view
-    if event.server in candidate.granted:
-        return view
-    return _with_server(view, replace(candidate, granted=(*candidate.granted, event.server)))
+    granted = _including(candidate.granted, event.server)
+    return _with_server(view, replace(candidate, granted=granted))
 
 
 def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
@@ -296,7 +295,7 @@ def _asks_for_votes(server: ServerView, term: Term) -> bool:
     return server.role is CANDIDATE and server.current_term == term and not server.pre_votes
 
 
-def _is_for_present_request(candidate: ServerView, voter: Address, reply: VoteReply) -> bool:
+def is_for_present_request(candidate: ServerView, voter: Address, reply: VoteReply) -> bool:
     """Whether the candidate is still asking for the vote or pre-vote that this reply is about."""
     if isinstance(reply, PreVoteReply):
         is_same_round = reply.asked_ms == candidate.asked_ms
@@ -319,10 +318,10 @@ def _with_pre_vote_round(view: ClusterView, name: Address, request: PreVote) -> 
 def _with_sent_answer(view: ClusterView, event: ev.MessageSent, reply: VoteReply) -> ClusterView:
     """Record at the candidate that a voter has sent its vote, or its answer to a PreVote."""
     candidate = view.servers.get(event.target)
-    if candidate is None or not _is_for_present_request(candidate, event.source, reply):
+    if candidate is None or not is_for_present_request(candidate, event.source, reply):
         return view
     if reply.vote_granted:
-        return _with_server(view, replace(candidate, cast=(*candidate.cast, event.source)))
+        return _with_server(view, replace(candidate, cast=_including(candidate.cast, event.source)))
     denied = candidate.denied.set(event.source, reply.reason or Reason.UNKNOWN)
     return _with_server(view, replace(candidate, denied=denied))
 
@@ -492,11 +491,36 @@ def _with_vote_reply(
 ) -> ClusterView:
     """Record the reply at the candidate. A later refusal does not take back a vote."""
     candidate = view.servers.get(event.target)
-    if candidate is None or not _is_for_present_request(candidate, event.source, reply):
+    if candidate is None:
         return view
-    is_granted = reply.vote_granted or candidate.replies.get(event.source, False)
-    replies = candidate.replies.set(event.source, is_granted)
-    return _with_server(view, replace(candidate, replies=replies))
+    is_vote = type(reply) is RequestVoteReply and reply.vote_granted
+    if is_vote and candidate.role is CANDIDATE and reply.term == candidate.current_term:
+        candidate = replace(candidate, arrived=_including(candidate.arrived, event.source))
+    if is_for_present_request(candidate, event.source, reply):
+        is_granted = reply.vote_granted or candidate.replies.get(event.source, False)
+        candidate = replace(candidate, replies=candidate.replies.set(event.source, is_granted))
+    return _with_server(view, candidate)
+
+
+def _including(names: tuple[ServerId, ...], name: ServerId) -> tuple[ServerId, ...]:
+    return names if name in names else (*names, name)
+
+
+_change_progress = _of_server(SERVER_FOLDS[ev.ProgressChanged])
+
+
+def _progress_changed(view: ClusterView, event: ev.ProgressChanged) -> ClusterView:
+    """A follower takes its confirmations back if it reports that it has lost those entries.
+
+    Raft's own leader lowers a matchIndex only then. Under any other rule, that proves nothing.
+    """
+    leader = view.servers[event.server]
+    progress = leader.progress.get(event.follower)
+    is_lowered = progress is not None and event.match_index < progress.match_index
+    if is_lowered and not leader.node and view.uses("handle_append_entries_reply"):
+        confirmed = leader.confirmed.set(event.follower, event.match_index)
+        view = _with_server(view, replace(leader, confirmed=confirmed))
+    return _change_progress(view, event)
 
 
 def _with_offer(
@@ -680,6 +704,7 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     ev.RoleChanged: _role_changed,
     ev.VoteGranted: _vote_granted,
     ev.VoteDenied: _vote_denied,
+    ev.ProgressChanged: _progress_changed,
     ev.Created: _created,
     ev.MessageSent: _message_sent,
     ev.MessageRescheduled: _message_rescheduled,

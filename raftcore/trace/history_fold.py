@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.log_view import LogView
-from raftcore.trace.view import ClusterView, ServerView
+from raftcore.trace.view import ClusterView, ServerView, confirmed_indexes
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ClientId, Index, Term
@@ -89,9 +89,7 @@ def _confirmed(
     if event.match_index <= history.safe_index:
         return history
     leader = view.servers[event.server]
-    confirmed = {name: progress.match_index for name, progress in leader.progress.items()}
-    confirmed[event.follower] = event.match_index
-    confirmed[leader.id] = leader.synced_index
+    confirmed = confirmed_indexes(leader)
     index = min(confirmed.get(name, 0) for name in view.servers)
     return _safe_up_to(history, leader.log, index)
 

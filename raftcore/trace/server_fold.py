@@ -44,6 +44,7 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
         votes=(),
         pre_votes=(),
         granted=(),
+        arrived=(),
     )
     if server.role is not Role.LEADER:
         return in_new_role

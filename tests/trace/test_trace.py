@@ -25,7 +25,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import ChangeMembership
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.extension_messages import TimeoutNow
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply, TimeoutNow
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientRequest, Entry, RequestVoteReply
@@ -218,9 +218,14 @@ def test_denied_votes_are_kept_until_the_next_request() -> None:
             view = apply_event(view, event)
         return dict(view.servers["S1"].denied)
 
-    asks = ev.PreVoteStarted(1.0, "S1", 1), ev.VoteCounted(1.0, "S1", "S1", 1, pre_vote=True)
+    asks = (
+        ev.PreVoteStarted(1.0, "S1", 1),
+        ev.VoteCounted(1.0, "S1", "S1", 1, pre_vote=True),
+        ev.MessageSent(1.0, 1, "S1", "S2", PreVote(1, "S1", 0, 0, asked_ms=1.0), 3.0),
+    )
     stands = ev.RoleChanged(2.0, "S1", Role.CANDIDATE, 1)
-    no_promise = ev.VoteDenied(3.0, "S2", "S1", 1, Reason.LEADER_HEARD, pre_vote=True)
+    reply = PreVoteReply(0, 1, "S2", False, Reason.LEADER_HEARD, asked_ms=1.0)
+    no_promise = ev.MessageSent(3.0, 2, "S2", "S1", reply, 5.0)
     no_vote = ev.VoteDenied(3.0, "S2", "S1", 1, Reason.LOG_BEHIND)
     assert denied(*asks, no_promise) == {"S2": Reason.LEADER_HEARD}
     assert denied(stands, no_vote) == {"S2": Reason.LOG_BEHIND}

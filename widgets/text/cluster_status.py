@@ -9,7 +9,6 @@ from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
-from raftcore.explain.answer import is_cut_both_ways
 from raftcore.explain.connectivity import (
     clause,
     faulty_links_text,
@@ -22,12 +21,20 @@ from raftcore.explain.diagnosis import majority_obstacles, possible_leaders
 from raftcore.explain.election import SLOW_TIMER_MS, first_election_timeout, viable_candidates
 from raftcore.explain.obstacles import Kind, Obstacle, link_problem_of, obstacles_to
 from raftcore.explain.winners import can_win
-from raftcore.facts.reach import can_commit, is_running, reachable_voters
+from raftcore.facts.reach import (
+    can_commit,
+    is_cut,
+    is_cut_off_from_all,
+    is_running,
+    reachable_voters,
+    true_followers,
+)
+from raftcore.facts.tallies import Tally, seeks_pre_votes, tally, votes
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.text.quorums import quorums, tally, true_followers
+from widgets.text.quorums import tally_text
 
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
 ALL_FOLLOW_TEXTS = {
@@ -106,9 +113,10 @@ def why_no_quorum(view: ClusterView) -> str:
         return ""
     if not running_voters:
         return "no voter is running"
-    if not is_quorum(configuration, running_voters):
+    running = tally(configuration, running_voters)
+    if not running.is_met:
         verb = "is" if len(running_voters) == 1 else "are"
-        return f"only {tally(quorums(configuration, running_voters))} servers {verb} running"
+        return f"only {tally_text(running.groups)} servers {verb} running"
     if not any(
         is_quorum(configuration, reachable_voters(view, view.servers[name], configuration))
         for name in running_voters
@@ -197,13 +205,18 @@ def _followers_text(view: ClusterView, leader: ServerView, followers: set[Server
         )
     in_time = in_time_suffix(view, [leader])
     if leader.configuration.is_joint:
-        old, new = quorums(leader.configuration, {leader.id, *followers})
-        return f"{tally([old])} old and {tally([new])} new voters support it{in_time}"
+        support = tally(leader.configuration, {leader.id, *followers})
+        return f"{_joint_voters_text(support)} support it{in_time}"
     count = len(followers.intersection(other_voters))
     if not count:
         return f"no other server follows it{in_time}"
     verb = "follows" if count == 1 else "follow"
     return f"{count} of the {len(other_voters)} other servers {verb} it{in_time}"
+
+
+def _joint_voters_text(count: Tally) -> str:
+    old, new = count.groups
+    return f"{tally_text([old])} old and {tally_text([new])} new voters"
 
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:
@@ -217,7 +230,7 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
         voters = reachable_voters(view, leader, leader.configuration)
         names = [name for name in voters if view.servers[name].current_term > leader.current_term]
         return f"{opening}: {clause(names, 'is in a later term')}."
-    cut_names = [obstacle.address for obstacle in obstacles if is_cut_both_ways(view, obstacle)]
+    cut_names = [link.address for link in obstacles if is_cut(view, link.address, link.peer)]
     are_all_cut = len(cut_names) == len(obstacles)
     if are_all_cut:
         text = f"{opening}: it is cut off from {join_with_and(cut_names)}"
@@ -254,19 +267,15 @@ def _short_predicate(view: ClusterView, obstacle: Obstacle) -> str:
         return "has halted"
     if obstacle.kind is Kind.STOPPED:
         return "is paused" if server.alive else "is down"
-    if is_cut_both_ways(view, obstacle):
-        return "is cut off" if _is_alone(view, server.id) else f"is cut off from {obstacle.peer}"
+    if is_cut_off_from_all(view, server.id):
+        return "is cut off"
+    if is_cut(view, server.id, obstacle.peer):
+        return f"is cut off from {obstacle.peer}"
     if (server.id, obstacle.peer) in view.cut_ms:
         return "can't answer it"
     if (obstacle.peer, server.id) in view.cut_ms:
         return "does not hear it"
     return f"has a {link_problem_of(view, obstacle)} link"
-
-
-def _is_alone(view: ClusterView, name: ServerId) -> bool:
-    """Whether a server's links with all other servers are cut in both directions."""
-    peers = view.servers.keys() - {name}
-    return all((name, peer) in view.cut_ms and (peer, name) in view.cut_ms for peer in peers)
 
 
 # ---- elections
@@ -276,7 +285,7 @@ def election_text(view: ClusterView) -> str:
     """A sentence on who may become the next leader; "" if no server can become a candidate."""
     # A hopeless candidate in a minority must not hide the majority's election.
     contenders = viable_candidates(view)
-    candidates = [server for server in contenders if server.role is Role.CANDIDATE]
+    candidates = [server for server in contenders if not seeks_pre_votes(server)]
     term = max((server.current_term for server in candidates), default=0)
     rivals = [server for server in candidates if server.current_term == term]
     names = join_with_and(server.id for server in rivals)
@@ -284,7 +293,7 @@ def election_text(view: ClusterView) -> str:
         return f"{names} is a candidate in term {term}, with {_votes_text(rivals[0])}."
     if rivals:  # name no winner, since the exercises ask for it
         return f"{names} are competing for votes in term {term}."
-    pre_candidates = [server.id for server in contenders if server.pre_votes]
+    pre_candidates = [server.id for server in contenders]
     if pre_candidates:
         if len(pre_candidates) == 1:
             return f"{pre_candidates[0]} asks who would vote for it."
@@ -293,10 +302,10 @@ def election_text(view: ClusterView) -> str:
 
 
 def _votes_text(candidate: ServerView) -> str:
-    groups = quorums(candidate.configuration, candidate.votes)
-    if len(groups) > 1:
-        return f"the votes of {tally(groups[:1])} old and {tally(groups[1:])} new voters"
-    [group] = groups
+    arrived = votes(candidate).arrived
+    if len(arrived.groups) > 1:
+        return f"the votes of {_joint_voters_text(arrived)}"
+    [group] = arrived.groups
     if group.is_met:
         return "the votes of a majority"
     return f"{len(group.counted_voters)} of the {counted(group.majority, 'vote')} it needs"

@@ -3,97 +3,29 @@
 A configuration has one group of voters, or two if it is joint (§6). Each needs its own majority.
 """
 
-from collections.abc import Container, Iterable
-from typing import NamedTuple
+from collections.abc import Iterable
 
 from msgspec import Struct
 
-from raftcore.facts.reach import is_running, reachable_voters
+from raftcore.facts.reach import is_running, reachable_voters, true_followers
+from raftcore.facts.tallies import Quorum, Tally, seeks_pre_votes, tally, votes
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.wording import counted
 
 
-class Quorum(Struct, frozen=True):
-    """A group of voters, and those of them that are counted, such as a candidate's supporters.
+class QuorumCaption(Struct, frozen=True):
+    """A group of voters, with a clause on how many of them count, and a longer one."""
 
-    >>> Quorum(("S1", "S2", "S3"), ("S1", "S3")).is_met
-    True
-    """
-
-    voters: tuple[ServerId, ...]
-    counted_voters: tuple[ServerId, ...]
-
-    @property
-    def majority(self) -> int:
-        return majority(len(self.voters))
-
-    @property
-    def is_met(self) -> bool:
-        return len(self.counted_voters) >= self.majority
-
-    def text(self, verb: str) -> str:
-        """A clause that says how many voters do what `verb` says, and whether they are enough.
-
-        >>> Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("support S1")
-        'all 3 servers support S1'
-        >>> Quorum(("S1", "S2", "S3"), ("S1",)).text("run")
-        '1 of 3 runs: a majority is 2'
-        """
-        if len(self.counted_voters) == len(self.voters) > 1:
-            return f"all {len(self.voters)} servers {verb}"
-        verdict = "a majority" if self.is_met else f"a majority is {self.majority}"
-        return f"{self.count_text(verb)}: {verdict}"
-
-    def count_text(self, verb: str) -> str:
-        """A clause such as "2 of 3 vote for S1", or "1 of 3 votes for S1"."""
-        first_word, space, rest = verb.partition(" ")
-        ending = "s" if len(self.counted_voters) == 1 else ""
-        return f"{tally([self])} {first_word}{ending}{space}{rest}"
+    group: Quorum
+    short_text: str
+    text: str
 
 
-class CurrentQuorums(NamedTuple):
-    """A configuration's groups of voters. `verb` says what is counted, such as "support S1"."""
-
-    configuration: Configuration
-    verb: str
-    groups: list[Quorum]
-
-
-def quorums(configuration: Configuration, supporters: Container[ServerId]) -> list[Quorum]:
-    """The groups of a configuration that each need a majority."""
-    return [
-        Quorum(voters, tuple(name for name in voters if name in supporters))
-        for voters in configuration.voter_groups
-    ]
-
-
-def tally(groups: Iterable[Quorum]) -> str:
+def tally_text(groups: Iterable[Quorum]) -> str:
     """The number of counted voters in each group: "3 of 5", or "2 of 3 and 1 of 3"."""
     return " and ".join(f"{len(group.counted_voters)} of {len(group.voters)}" for group in groups)
-
-
-def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
-    """The voters that recognize this leader and can answer it, itself among them.
-
-    A voter that is cut off may still recognize this leader, but does not count.
-    """
-    reachable_names = reachable_voters(view, leader, leader.configuration)
-    return {leader.id, *view.followers_of(leader).intersection(reachable_names)}
-
-
-def _supporters(view: ClusterView, leader: ServerView) -> set[ServerId]:
-    """The leader's followers and, until they are a quorum, reachable servers that voted for it."""
-    followers = true_followers(view, leader)
-    if all(group.is_met for group in quorums(leader.configuration, followers)):
-        return followers
-    voters = {
-        server.id
-        for server in view.servers.values()
-        if server.current_term == leader.current_term and server.voted_for == leader.id
-    }
-    return followers | voters.intersection(reachable_voters(view, leader, leader.configuration))
 
 
 def shown_configuration(view: ClusterView) -> Configuration:
@@ -106,31 +38,61 @@ def shown_configuration(view: ClusterView) -> Configuration:
     return leader.configuration if leader else view.configuration
 
 
-def current_quorums(view: ClusterView) -> CurrentQuorums:
+def current_quorums(view: ClusterView) -> list[QuorumCaption]:
     """The groups of voters that matter now.
 
     Each group counts the supporters of the latest leader. Without a leader, it counts the votes
-    of the candidate with the highest term and the most votes. Without a candidate, it counts the
-    running servers.
+    that have reached the candidate with the highest term and the most votes. Without a candidate,
+    it counts the running servers.
     """
-    leader = view.latest_leader
-    if leader:
-        return CurrentQuorums(
-            leader.configuration,
-            f"support {leader.id}",
-            quorums(leader.configuration, _supporters(view, leader)),
-        )
-    candidates = [
-        server for server in view.servers.values() if server.alive and server.role is Role.CANDIDATE
-    ]
+    if leader := view.latest_leader:
+        return [_caption(group, f"support {leader.id}") for group in _support(view, leader).groups]
+    candidates = [server for server in view.servers.values() if server.role is Role.CANDIDATE]
     if candidates:
-        best_candidate = max(
-            candidates, key=lambda server: (server.current_term, len(server.votes))
-        )
-        return CurrentQuorums(
-            best_candidate.configuration,
-            f"vote for {best_candidate.id}",
-            quorums(best_candidate.configuration, {*best_candidate.votes, best_candidate.id}),
-        )
+        candidate = max(candidates, key=_rank)
+        return [_votes_caption(group, candidate) for group in votes(candidate).arrived.groups]
     running_names = {server.id for server in view.servers.values() if is_running(server)}
-    return CurrentQuorums(view.configuration, "run", quorums(view.configuration, running_names))
+    return [_caption(group, "run") for group in tally(view.configuration, running_names).groups]
+
+
+def _rank(candidate: ServerView) -> tuple[int, int]:
+    return candidate.current_term, len(votes(candidate).arrived.counted_voters)
+
+
+def _support(view: ClusterView, leader: ServerView) -> Tally:
+    """The leader's followers and, until they are a quorum, reachable servers that voted for it."""
+    supporters = true_followers(view, leader)
+    if not tally(leader.configuration, supporters).is_met:
+        for name in reachable_voters(view, leader, leader.configuration):
+            voter = view.servers[name]
+            if voter.current_term == leader.current_term and voter.voted_for == leader.id:
+                supporters.add(name)
+    return tally(leader.configuration, supporters)
+
+
+def _caption(group: Quorum, predicate: str) -> QuorumCaption:
+    """Say how many voters do what `predicate` says, and whether they are enough.
+
+    >>> _caption(Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")), "support S1").text
+    'all 3 servers support S1'
+    >>> _caption(Quorum(("S1", "S2", "S3"), ("S1",)), "run").text
+    '1 of 3 runs: a majority is 2'
+    """
+    verb, space, rest = predicate.partition(" ")
+    ending = "s" if len(group.counted_voters) == 1 else ""
+    count = f"{tally_text([group])} {verb}{ending}{space}{rest}"
+    if len(group.counted_voters) == len(group.voters) > 1:
+        return QuorumCaption(group, count, f"all {len(group.voters)} servers {predicate}")
+    verdict = "a majority" if group.is_met else f"a majority is {group.majority}"
+    return QuorumCaption(group, count, f"{count}: {verdict}")
+
+
+def _votes_caption(group: Quorum, candidate: ServerView) -> QuorumCaption:
+    noun = "pre-vote" if seeks_pre_votes(candidate) else "vote"
+    if group.is_met:
+        text = f"{candidate.id} has enough {noun}s"
+    else:
+        text = f"{candidate.id} needs {counted(group.missing_count, f'more {noun}')}"
+    if candidate.configuration.is_joint:  # the still ring has no room for more
+        return QuorumCaption(group, text, text)
+    return QuorumCaption(group, text, f"{text} (majority: {group.majority} of {len(group.voters)})")

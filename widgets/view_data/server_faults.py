@@ -6,11 +6,11 @@ from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
+from raftcore.facts.reach import cut_off_from_majority
 from raftcore.trace.faults import FaultTracker
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.quorum import is_quorum
 from widgets.text.faults import CUT, disk_fault_texts
 
 Direction: TypeAlias = tuple[Address, Address]
@@ -51,22 +51,14 @@ def server_faults(
 def _partition_faults(
     groups: list[list[ServerId]], configuration: Configuration
 ) -> Iterator[ServerFault]:
-    """All sides but the main one are cut off. If several sides could be that one, each is named.
-
-    The main side has a majority of the voters. If no side has one, it is the largest.
-    """
-    if len(groups) == 1:
-        return
-    main_sides = [group for group in groups if is_quorum(configuration, group)]
-    if not main_sides:
-        largest_size = max(map(len, groups))
-        main_sides = [group for group in groups if len(group) == largest_size > 1]
+    """The servers that are cut off. If no side has a majority, the label says who is together."""
+    cut_off = cut_off_from_majority(groups, configuration)
+    has_majority_side = len(cut_off) < sum(map(len, groups))
     for group in groups:
-        for server in group:
-            if group not in main_sides:
-                yield ServerFault(server, "cut", ("cut off",))
-            elif len(main_sides) > 1:
-                yield ServerFault(server, "cut", (f"partition ({' '.join(group)})", "partition"))
+        labels: tuple[str, ...] = ("cut off",)
+        if not has_majority_side and len(group) > 1:
+            labels = (f"partition ({' '.join(group)})", "partition")
+        yield from (ServerFault(server, "cut", labels) for server in group if server in cut_off)
 
 
 def _faulty_directions(

@@ -10,21 +10,13 @@ from itertools import combinations
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
+from raftcore.facts.reach import is_cut
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Heal, Isolate, Partition, SetLink, Submit
-from raftcore.vocabulary.basic_types import LEADER, ServerId
+from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import Completed, Invoked, LinkChanged, RoleChanged
-
-
-def is_cut(view: ClusterView, first: ServerId, second: ServerId) -> bool:
-    """Whether no message gets through between two servers, in either direction."""
-    return all(
-        ends in view.links and not view.links[ends].carries
-        for ends in ((first, second), (second, first))
-    )
-
 
 # ---- no majority
 

@@ -74,7 +74,7 @@ def test_the_majorities_of_a_new_leader_count_its_voters(is_rule_wrong: bool):
         cluster.partition({"S1", "S2"})
     cluster.run_until(lambda: cluster.view.leaders)
 
-    old, new = current_quorums(cluster.view).groups
+    old, new = (caption.group for caption in current_quorums(cluster.view))
     assert new.is_met
     assert old.is_met != is_rule_wrong
 

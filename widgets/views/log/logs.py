@@ -13,13 +13,12 @@ from msgspec.structs import replace
 
 from raftcore.explain.fates import Fate, entry_fate, fate_wordings, may_have_lost
 from raftcore.facts.logs import first_conflict, holds
-from raftcore.facts.reach import can_commit, connected_groups
+from raftcore.facts.reach import can_commit, connected_groups, cut_off_from_majority
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.commands import line_text
 from widgets.text.format import clip
@@ -131,14 +130,11 @@ def first_conflicts(view: ClusterView) -> list[Index]:
 
 
 def cut_off_servers(view: ClusterView) -> set[ServerId]:
-    """The servers on those sides of a partition that have no majority of the voters."""
+    """The servers whose rows are labelled "cut off"."""
     if not view.cut_ms:
         return set()
     sides = connected_groups(list(view.servers), view.cut_ms)
-    if len(sides) == 1:
-        return set()
-    configuration = shown_configuration(view)
-    return {name for side in sides if not is_quorum(configuration, side) for name in side}
+    return cut_off_from_majority(sides, shown_configuration(view))
 
 
 def marked_fate(view: ClusterView, server: ServerView, index: Index) -> Fate | None:

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from itertools import pairwise, permutations
 from math import atan2, cos, degrees, dist, pi, sin
 
+from raftcore.facts.tallies import seeks_pre_votes
 from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
@@ -19,14 +20,7 @@ from widgets.palette import LIGHT, ON_DEEP, term_colour, term_deep, term_line_co
 from widgets.text.cluster_status import chances, lacks_majority
 from widgets.text.quorums import current_quorums, shown_configuration
 from widgets.views.ring.constants import CAN_WIN, CANNOT_WIN, MEMBER_NOTES, PAUSED_NOTE
-from widgets.views.ring.servers import (
-    groups_of,
-    membership_state,
-    missing_votes,
-    place,
-    seeks_pre_votes,
-    sides,
-)
+from widgets.views.ring.servers import groups_of, membership_state, missing_votes, place, sides
 from widgets.views.ring.words import term_of
 from widgets.views.svg import (
     ALARM,
@@ -71,7 +65,7 @@ def ring_svg(view: ClusterView, scale: float = 1) -> str:
             colour = link_colour(view.servers[source], view.servers[target])
             lines.append(half_link(link, healthy_link, seats[source], seats[target], colour))
     flights = message_marks(view, seats, borders)
-    configuration, verb, groups = current_quorums(view)
+    groups = current_quorums(view)
     membership = shown_configuration(view)
     is_mixed = len({server.node for server in view.servers.values()}) > 1
     can_win = chances(view)
@@ -81,8 +75,8 @@ def ring_svg(view: ClusterView, scale: float = 1) -> str:
     ]
     tags = [region_tag(region_of(view.config, name), seat) for name, seat in seats.items()]
     # A joint configuration has two groups of voters, and any other has one.
-    names = ("Old configuration", "New configuration") if configuration.is_joint else ("Voters",)
-    quorums = [f"{name}: {group.text(verb)}" for name, group in zip(names, groups, strict=False)]
+    names = ("Old configuration", "New configuration") if len(groups) == 2 else ("Voters",)
+    quorums = [f"{name}: {group.text}" for name, group in zip(names, groups, strict=False)]
     captions = [
         text(392, RING_HEIGHT - 7 - 15 * row, line, fill=SOFT, anchor="end")
         for row, line in enumerate(reversed(quorums))

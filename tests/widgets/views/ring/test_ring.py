@@ -99,7 +99,7 @@ def test_one_configuration_has_no_groups():
 
 
 def test_a_server_that_collects_pre_votes_is_not_a_candidate():
-    asking = server("S1", 3, pre_votes=("S1", "S2"))
+    asking = server("S1", 3, pre_votes=("S1", "S2"), asked_ms=0.0, replies=Map({"S2": True}))
     flying = sent(1, "S3", "S1", PreVoteReply(3, 4, "S3", vote_granted=True))
     picture = draw_ring(
         cluster_view(asking, server("S2", 3), server("S3", 3), messages=Map({1: flying}))

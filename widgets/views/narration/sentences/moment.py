@@ -6,6 +6,7 @@ from typing import Any, TypeVar, cast
 
 from msgspec import Struct
 
+from raftcore.facts.tallies import tally
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.actions import Submit
@@ -21,7 +22,7 @@ from raftcore.vocabulary.events import (
     RoleChanged,
 )
 from raftcore.vocabulary.membership import Configuration
-from widgets.text.quorums import quorums, tally
+from widgets.text.quorums import tally_text
 
 E = TypeVar("E", bound=AnyEvent)
 
@@ -185,4 +186,4 @@ class EventContext:
 
 def count_text(configuration: Configuration, supporters: Container[ServerId]) -> str:
     """How many of the voters are among the supporters, such as "3 of 5"."""
-    return tally(quorums(configuration, supporters))
+    return tally_text(tally(configuration, supporters).groups)

@@ -8,6 +8,7 @@ replaced one of the built-in rules (`uses` checks that).
 """
 
 from raftcore.explain.node_reasons import known_reason, why_node_refused
+from raftcore.facts.tallies import Quorum, tally
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
@@ -25,7 +26,7 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import entries_text, join_with_and
 from widgets.text.commands import command_text
-from widgets.text.quorums import Quorum, quorums, tally
+from widgets.text.quorums import tally_text
 from widgets.views.narration.sentences.moment import EventContext, Narration
 
 MAX_NAMED = 3
@@ -89,7 +90,7 @@ def _leader_commit_text(event: events.Committed, leader: ServerView, context: Ev
     if leader.configuration.all_voters == (name,):
         steps = join_with_and([f"commits {entries}", *(next_steps if repeats else answers)])
         return f"{name}, the only voter, {steps}. {citation}"
-    groups = quorums(leader.configuration, _known_holders(leader, last_index))
+    groups = tally(leader.configuration, _known_holders(leader, last_index)).groups
     if not (_uses_raft_commit_rule(leader, context) and all(group.is_met for group in groups)):
         return f"{name} {join_with_and([f'commits {entries}', *next_steps])}. {citation}"
     term = leader.current_term
@@ -116,10 +117,10 @@ def application_text(entries: str, entry_count: int, repeats: list[Index]) -> st
     return f"applies {entries}, skipping {exception}"
 
 
-def _confirmation_text(groups: list[Quorum], entries: str) -> str:
+def _confirmation_text(groups: tuple[Quorum, ...], entries: str) -> str:
     if len(groups) > 1:
-        return f"Both majorities ({tally(groups)}) have confirmed {entries}"
-    return f"A majority ({tally(groups)}) has confirmed {entries}"
+        return f"Both majorities ({tally_text(groups)}) have confirmed {entries}"
+    return f"A majority ({tally_text(groups)}) has confirmed {entries}"
 
 
 def _uses_raft_commit_rule(leader: ServerView, context: EventContext) -> bool:
@@ -157,7 +158,7 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     is_committed = any(server.known_committed >= index for server in context.after.servers.values())
     if not is_uncommitted_old_entry or is_committed or context.delivery(leader.id) is None:
         return None
-    groups = quorums(leader.configuration, _known_holders(leader, index))
+    groups = tally(leader.configuration, _known_holders(leader, index)).groups
     if not all(group.is_met for group in groups):
         return None
     confirmation = _confirmation_text(groups, f"entry {index}")

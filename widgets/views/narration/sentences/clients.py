@@ -83,8 +83,11 @@ def invoked(event: events.Invoked, context: EventContext) -> Narration:
 def retried(event: events.MessageSent, context: EventContext) -> Narration | None:
     """A client has waited in vain for a reply, and sends its request again."""
     client = event.source
-    if not isinstance(event.message, ClientRequest) or event.copy_of or context.delivery(client):
+    if not isinstance(event.message, ClientRequest) or event.copy_of:
         return None
+    previous = context.moment.trace[context.position - 1]
+    if isinstance(previous, events.MessageDelivered) and previous.target == client:
+        return None  # A reply makes it try again.
     operation = context.before.pending.get(client)
     if not operation or operation.request_num != event.message.sequence_num:
         return None

@@ -1,61 +1,73 @@
 """Elections in sentences: pre-votes, votes, refusals, new leaders and lost leaderships.
 
 Each public function narrates one event, or returns None if its sentence does not apply. Its
-`context` has the other events of the same moment, and `context.server(name)` is a server's state
-before the event. A node is a server that runs another Raft, and may report less about itself.
+`context` has the step that the event belongs to, and `context.server(name)` is a server's state
+before the event. Votes are counted as they arrive, whatever the candidate itself counts.
 """
 
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
 from raftcore.explain.node_reasons import known_reason, why_node_refused
+from raftcore.facts.outcomes import step_down_at, win_at
+from raftcore.facts.steps import Timeout
+from raftcore.facts.tallies import votes
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId
-from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply, TimeoutNow
 from raftcore.vocabulary.messages import RequestVote
-from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import join_with_and
 from widgets.text.events import vote_refusal_text
-from widgets.views.narration.sentences.moment import EventContext, Narration, count_text
+from widgets.text.quorums import tally_text
+from widgets.views.narration.sentences.moment import EventContext, Narration, about_step
 
 
 def leader_elected(event: events.RoleChanged, context: EventContext) -> Narration | None:
     if event.role is not Role.LEADER:
         return None
-    winner = context.server(event.server)
-    vote = context.earlier(events.VoteCounted, event.server)
-    sentence = f"{event.server} leads term {event.term}. §5.2"
-    if vote is None or vote.pre_vote or vote.voter == event.server:
-        if winner.configuration.all_voters == (event.server,):
-            sentence = f"{event.server} is the only voter and needs no other vote. {sentence}"
-        return Narration(sentence, (event.server,))
-    voters = [name for name in winner.configuration.all_voters if name in winner.votes]
-    count = count_text(winner.configuration, voters)
-    return Narration(
-        f"{event.server} leads term {event.term}, with the votes of {join_with_and(voters)}: "
-        f"{count}. §5.2",
-        (event.server, vote.voter),
-    )
+    name = event.server
+    win = win_at(context.moment.trace, context.position)
+    text = f"{name} leads term {event.term}"
+    if context.server(name).configuration.all_voters == (name,):
+        text = f"{name} is the only voter and needs no other vote. {text}"
+    elif win.votes and (voters := win.votes.counted_voters):
+        noun = "vote" if len(voters) == 1 else "votes"
+        text += f", with the {noun} of {join_with_and(voters)}: {tally_text(win.votes.groups)}"
+    if miscount := _miscount_text(win.refusers, win.nonvoters):
+        text += f". It also counts {miscount}"
+    return about_step(f"{text}. §5.2", context.step)
+
+
+def _miscount_text(refusers: Sequence[ServerId], nonvoters: Sequence[ServerId]) -> str:
+    """The servers that a candidate counts although it does not have their votes; or ""."""
+    clauses = []
+    if refusers:
+        clauses.append(f"{join_with_and(refusers)}, which refused")
+    if nonvoters:
+        clauses.append(f"{join_with_and(nonvoters)}, from which it has no vote in this election")
+    return ", and ".join(clauses)
 
 
 def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narration | None:
     name = event.server
-    leader = context.server(event.server)
-    cause = context.delivery(event.server)
-    if leader.role is not Role.LEADER or event.role is Role.LEADER:
+    if context.server(name).role is not Role.LEADER or event.role is not Role.FOLLOWER:
         return None
-    if event.term > leader.current_term:
-        return _later_term(event, cause, consequence=", and steps down")
-    if name not in leader.configuration.all_voters:
-        return Narration(f"{name} is no longer a voter and steps down. §6", (name,))
-    if leader.node or not context.before.uses("has_lost_majority", "is_quorum"):
-        return Narration(f"{name} steps down, and does not report why.", (name,))
-    if cause is None and context.before.config.check_quorum:
-        return Narration(
-            f"No majority has answered {name} within an election timeout: it steps down. "
-            "Thesis 6.2",
-            (name,),
-        )
-    return Narration(f"{name} steps down. §5.2", (name,))
+    match step_down_at(context.moment.trace, context.position).reason:
+        case "later term":
+            return _later_term(event, context, consequence=", and steps down")
+        case "removed":
+            text = f"{name} is no longer a voter and steps down. §6"
+        case "no majority":
+            text = (
+                f"No majority has answered {name} within an election timeout: it steps down. "
+                "Thesis 6.2"
+            )
+        case "unknown":
+            text = f"{name} steps down, and does not report why."
+    return Narration(text, (name,))
 
 
 def candidacy_lost(event: events.RoleChanged, context: EventContext) -> Narration | None:
@@ -63,91 +75,81 @@ def candidacy_lost(event: events.RoleChanged, context: EventContext) -> Narratio
     candidate = context.server(name)
     if candidate.role is not Role.CANDIDATE or event.role is not Role.FOLLOWER:
         return None
-    cause = context.delivery(name)
     if event.term > candidate.current_term:
-        return _later_term(event, cause, consequence=", and becomes a follower")
+        return _later_term(event, context, consequence=", and becomes a follower")
     for recognition in context.later(events.LeaderRecognized, name):
-        text = (
-            f"{name} learns that {recognition.leader} has won term {event.term}, and becomes a "
-            "follower. §5.2"
-        )
-        return Narration(text, (name, recognition.leader), cause.id if cause else 0)
+        news = _recognition_text(recognition, context, "has won")
+        return about_step(f"{name} {news}, and becomes a follower. §5.2", context.step)
     return Narration(f"{name} stops campaigning, and becomes a follower. §5.2", (name,))
 
 
-def _later_term(
-    event: events.RoleChanged, cause: events.MessageDelivered | None, consequence: str = ""
-) -> Narration:
-    """A server learns of a later term.
+def leader_recognized(event: events.LeaderRecognized, context: EventContext) -> Narration | None:
+    if event.leader == event.server:
+        return None
+    news = _recognition_text(event, context, "leads")
+    return Narration(f"{event.server} {news}. §5.2", (event.server, event.leader))
 
-    There is no `cause` if the message arrived earlier and had to wait, for example for the disk.
-    """
+
+def _recognition_text(event: events.LeaderRecognized, context: EventContext, verb: str) -> str:
+    """What a server concludes from a leader's message. Only one of its term proves who leads."""
+    message_term = getattr(context.step.message, "term", None)
+    is_raft = context.before.uses("answer_append_entries", "answer_install_snapshot")
+    if message_term == event.term or (message_term is None and is_raft):
+        return f"learns that {event.leader} {verb} term {event.term}"
+    basis = "" if message_term is None else f" because of a message of term {message_term}"
+    return f"takes {event.leader} for the leader of term {event.term}{basis}"
+
+
+def term_entered(event: events.RoleChanged, context: EventContext) -> Narration:
+    """A follower has learned of a later term."""
     name = event.server
-    ending = f"that term {event.term} has begun{consequence}. §5.1"
-    if cause is None:
-        return Narration(f"{name} learns {ending}", (name,))
-    return Narration(f"{name} learns from {cause.source} {ending}", (name, cause.source), cause.id)
+    if event.term > context.server(name).current_term:
+        return _later_term(event, context)
+    return Narration(f"{name} is a follower in term {event.term}. §5.1", (name,))
+
+
+def _later_term(
+    event: events.RoleChanged, context: EventContext, consequence: str = ""
+) -> Narration:
+    """A server learns of a later term."""
+    step = context.step
+    source = f" from {step.delivery.source}" if step.delivery else ""
+    text = f"{event.server} learns{source} that term {event.term} has begun{consequence}. §5.1"
+    return about_step(text, step)
 
 
 def election_started(event: events.RoleChanged, context: EventContext) -> Narration | None:
     if event.role is not Role.CANDIDATE:
         return None
     name = event.server
-    vote = context.earlier(events.VoteCounted, event.server)
-    cause = context.delivery(event.server)
+    step = context.step
     predicate = f"becomes a candidate in term {event.term}. §5.2"
-    if cause and isinstance(cause.message, TimeoutNow):
-        old_leader = cause.source
-    else:
-        old_leader = _waiting_transfer(name, context)
-    if old_leader:
-        return Narration(
-            f"{old_leader} transfers its leadership: {name} {predicate}",
-            (name, old_leader),
-            cause.id if cause else 0,
-        )
-    if vote is not None and vote.pre_vote and vote.voter != name:
-        server = context.server(name)
-        count = count_text(server.configuration, server.pre_votes)
-        return Narration(
-            f"{vote.voter}'s pre-vote reaches {name}: {count}. {name} {predicate}",
-            (name, vote.voter),
-        )
-    rivals = context.same_kind(
-        lambda change: change.role is Role.CANDIDATE and change.term == event.term
-    )
-    if not _have_timed_out(rivals, context):
-        return Narration(f"{name} {predicate}", (name,))
-    if len(rivals) > 1:
+    if step.delivery and isinstance(step.message, TimeoutNow):
+        text = f"{step.delivery.source} transfers its leadership: {name} {predicate}"
+    elif step.delivery and isinstance(step.message, PreVoteReply):
+        arrival = _arrival_text(step.delivery.source, context.server(name), is_pre_vote=True)
+        text = f"{arrival}. {name} {predicate}"
+    elif not isinstance(step.cause, Timeout):
+        text = f"{name} {predicate}"
+    elif len(rivals := _timed_out_together(event, context)) > 1:
         text = (
             f"{_timeouts_text(rivals)} become candidates in term {event.term}, "
             "and may split the vote. §5.2"
         )
         return Narration(text, rivals)
-    return Narration(f"{name}'s election timer runs out: it {predicate}", (name,))
+    else:
+        text = f"{name}'s election timer runs out: it {predicate}"
+    return about_step(text, step)
 
 
-def _have_timed_out(names: tuple[ServerId, ...], context: EventContext) -> bool:
-    """Whether all these servers are known to have timed out. A node may not report it."""
-    view_before = context.moment.trace.view_after(context.moment.first)
-    nodes = [
-        server for server in view_before.servers.values() if server.id in names and server.node
-    ]
-    # `timer_ms` is the timer's start and deadline. Built-in servers need no such check.
-    return all(node.timer_ms and node.timer_ms[1] <= context.after.at_ms for node in nodes)
-
-
-def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
-    """The sender of a TimeoutNow that was queued at this server; "" if its own timer expired."""
-    timer_ms = context.server(name).timer_ms
-    now_ms = context.after.at_ms
-    # An election that starts before the timer's deadline must have another cause.
-    is_early = timer_ms is not None and timer_ms[1] > now_ms
-    if is_early:
-        for leader in context.before.leaders:
-            if leader.transfer and leader.transfer.target == name:
-                return leader.id
-    return ""
+def _timed_out_together(event: events.ServerEvent, context: EventContext) -> tuple[ServerId, ...]:
+    """The servers that have the same event in this moment, each because its timer ran out."""
+    names = []
+    for place, other in enumerate(context.moment.events):
+        is_alike = type(other) is type(event) and replace(other, server=event.server) == event
+        if is_alike and isinstance(EventContext(context.moment, place).step.cause, Timeout):
+            names.append(other.server)
+    return tuple(dict.fromkeys(names))
 
 
 def _timeouts_text(names: tuple[ServerId, ...]) -> str:
@@ -162,32 +164,11 @@ def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | 
     if event.candidate == event.server:
         return None
     text = f"{event.server} votes for {event.candidate} in term {event.term}."
-    if count := _deciding_count(event, context):
-        text += f" That makes a majority ({count}), which {event.candidate} does not know yet."
-    return Narration(f"{text} §5.2", (event.server, event.candidate))
-
-
-def _deciding_count(event: events.VoteGranted, context: EventContext) -> str:
-    """The count, such as "3 of 5", if this vote completes a candidate's majority; or else ""."""
     candidate = context.after.servers.get(event.candidate)
-    if candidate is None or (candidate.role, candidate.current_term) != (
-        Role.CANDIDATE,
-        event.term,
-    ):
-        return ""
-    earlier_voters = {
-        server.id
-        for server in context.before.servers.values()
-        if (server.voted_for, server.current_term) == (event.candidate, event.term)
-    }
-    earlier_voters.update(candidate.votes)
-    # A voter may have moved on to a later term while its vote is on the way.
-    earlier_voters.update(set(candidate.granted) - {event.server})
-    voters = earlier_voters | {event.server}
-    configuration = candidate.configuration
-    if is_quorum(configuration, earlier_voters) or not is_quorum(configuration, voters):
-        return ""
-    return count_text(configuration, voters)
+    if candidate and candidate.role is Role.CANDIDATE and candidate.current_term == event.term:
+        count = tally_text(votes(candidate).arrived.groups)
+        text += f" A vote counts once it arrives: {candidate.id} has {count} so far."
+    return Narration(f"{text} §5.2", (event.server, event.candidate))
 
 
 def term_lowered(event: events.RoleChanged, context: EventContext) -> Narration | None:
@@ -208,33 +189,37 @@ def vote_cleared(event: events.VoteCleared, context: EventContext) -> Narration:
 
 
 def vote_counted(event: events.VoteCounted, context: EventContext) -> Narration | None:
-    """A vote or pre-vote has arrived that decides nothing yet."""
-    candidate = context.server(event.server)
-    voters = candidate.pre_votes if event.pre_vote else candidate.votes
-    count = count_text(candidate.configuration, {*voters, event.voter})
-    vote_kind = "pre-vote" if event.pre_vote else "vote"
+    """A candidate counts a vote or pre-vote that decides nothing yet."""
+    if event.voter == event.server:
+        return None
+    arrival = _arrival_text(event.voter, context.server(event.server), event.pre_vote)
     section = "Thesis 9.6" if event.pre_vote else "§5.2"
-    return Narration(
-        f"{event.voter}'s {vote_kind} reaches {event.server}: {count}. {section}",
-        (event.server, event.voter),
-    )
+    return Narration(f"{arrival}. {section}", (event.server, event.voter))
+
+
+def _arrival_text(voter: ServerId, candidate: ServerView, is_pre_vote: bool) -> str:
+    """A sentence on a voter that a candidate counts. A wrong rule may count any reply."""
+    is_granted = candidate.replies.get(voter)
+    if is_granted is None:
+        return f"{candidate.id} counts {_miscount_text((), [voter])}"
+    if not is_granted:
+        return f"{candidate.id} counts {_miscount_text([voter], ())}"
+    count = tally_text(votes(candidate).arrived.groups)
+    return f"{voter}'s {'pre-vote' if is_pre_vote else 'vote'} reaches {candidate.id}: {count}"
 
 
 def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Narration:
     """A server asks the others whether it would win."""
-    rivals = context.same_kind(lambda pre_vote: pre_vote.term == event.term)
-    if not _have_timed_out(rivals, context):
-        text = f"{event.server} asks who would vote for it in term {event.term}. Thesis 9.6"
-        return Narration(text, (event.server,))
+    name = event.server
+    predicate = f"asks who would vote for it in term {event.term}. Thesis 9.6"
+    if not isinstance(context.step.cause, Timeout):
+        return Narration(f"{name} {predicate}", (name,))
+    rivals = _timed_out_together(event, context)
     if len(rivals) > 1:
         opening = _timeouts_text(rivals)
         text = f"{opening} ask who would vote for them in term {event.term}. Thesis 9.6"
         return Narration(text, rivals)
-    text = (
-        f"{event.server}'s election timer runs out: it asks who would vote for it in term "
-        f"{event.term}. Thesis 9.6"
-    )
-    return Narration(text, (event.server,))
+    return Narration(f"{name}'s election timer runs out: it {predicate}", (name,))
 
 
 def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narration:
@@ -251,7 +236,7 @@ def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
         text = why_node_refused(context.moment.trace, context.position)
     else:
         text = f"{vote_refusal_text(event)}: {_why_refused(event, context)}"
-    cause = context.delivery(event.server)
+    cause = context.step.delivery
     return Narration(text, (event.server, event.candidate), cause.id if cause else 0)
 
 
@@ -272,7 +257,7 @@ def _why_refused(event: events.VoteDenied, context: EventContext) -> str:
 
 def _compare_logs(event: events.VoteDenied, voter: ServerView, context: EventContext) -> str:
     """A sentence on why the voter's log is more up to date than the candidate's (§5.4.1)."""
-    cause = context.delivery(event.server)
+    cause = context.step.delivery
     if cause is None or not isinstance(cause.message, PreVote | RequestVote):
         return "its own log is more up to date. §5.4.1"
     candidate_term = cause.message.last_log_term
@@ -316,21 +301,3 @@ def transfer_ended(event: events.TransferEnded, context: EventContext) -> Narrat
         f"{event.server}'s transfer of leadership {outcome}. Thesis 3.10",
         (event.server, event.target),
     )
-
-
-def leader_recognized(event: events.LeaderRecognized, context: EventContext) -> Narration | None:
-    if event.leader == event.server:
-        return None
-    return Narration(
-        f"{event.server} learns that {event.leader} leads term {event.term}. §5.2",
-        (event.server, event.leader),
-    )
-
-
-def term_entered(event: events.RoleChanged, context: EventContext) -> Narration:
-    """A follower has learned of a later term."""
-    name = event.server
-    cause = context.delivery(event.server)
-    if event.term > context.server(name).current_term:
-        return _later_term(event, cause)
-    return Narration(f"{name} is a follower in term {event.term}. §5.1", (name,))

@@ -1,12 +1,11 @@
 """The input of narration: the events of one simulated time, and the views before and after them."""
 
-from collections.abc import Callable, Container
 from functools import cached_property
-from typing import Any, TypeVar, cast
+from typing import TypeVar, cast
 
 from msgspec import Struct
 
-from raftcore.facts.tallies import tally
+from raftcore.facts.steps import Step, step_at
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.actions import Submit
@@ -18,11 +17,8 @@ from raftcore.vocabulary.events import (
     Completed,
     Crashed,
     Halted,
-    MessageDelivered,
-    RoleChanged,
+    RoleChanged
 )
-from raftcore.vocabulary.membership import Configuration
-from widgets.text.quorums import tally_text
 
 E = TypeVar("E", bound=AnyEvent)
 
@@ -144,24 +140,14 @@ class EventContext:
         """The cluster after the whole moment."""
         return self.moment.after
 
+    @cached_property
+    def step(self) -> Step:
+        """The step of a server to which the event belongs, with its cause if that is known."""
+        return step_at(self.moment.trace, self.position)
+
     def server(self, name: ServerId) -> ServerView:
         """A server just before the event."""
         return self.before.servers[name]
-
-    def same_kind(self, applies: Callable[[Any], bool]) -> tuple[ServerId, ...]:
-        """The servers with an event of this type in this moment for which `applies` is true."""
-        kind = type(self.moment.events[self.place])
-        matches = [event for event in self.moment.events if type(event) is kind and applies(event)]
-        return tuple(dict.fromkeys(getattr(event, "server", "") for event in matches))
-
-    def earlier(self, kind: type[E], server: ServerId) -> E | None:
-        """The latest event of this kind at this server before the event, within the moment."""
-        candidates = (
-            event for event in reversed(self.moment.events[: self.place]) if isinstance(event, kind)
-        )
-        return next(
-            (event for event in candidates if getattr(event, "server", None) == server), None
-        )
 
     def later(self, kind: type[E], server: Address) -> list[E]:
         """The moment's later events of this kind that have `server` as their server or source."""
@@ -174,16 +160,9 @@ class EventContext:
             if server in (getattr(event, "server", None), getattr(event, "source", None))
         ]
 
-    def delivery(self, receiver: Address) -> MessageDelivered | None:
-        """The latest delivery to `receiver` in this moment, up to and including the event."""
-        deliveries = (
-            event
-            for event in reversed(self.moment.events[: self.place + 1])
-            if isinstance(event, MessageDelivered)
-        )
-        return next((event for event in deliveries if event.target == receiver), None)
 
-
-def count_text(configuration: Configuration, supporters: Container[ServerId]) -> str:
-    """How many of the voters are among the supporters, such as "3 of 5"."""
-    return tally_text(tally(configuration, supporters).groups)
+def about_step(text: str, step: Step, entry: Index = 0) -> Narration:
+    """A narration that highlights a server, and the message that it handles with its sender."""
+    if step.delivery is None:
+        return Narration(text, (step.server,), entry=entry)
+    return Narration(text, (step.server, step.delivery.source), step.delivery.id, entry)

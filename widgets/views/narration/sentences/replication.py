@@ -1,14 +1,16 @@
 """The log in sentences: entries, commits, refusals, truncations and snapshots.
 
 Each public function narrates one type of event, or returns None if there is nothing to say. Its
-`context` gives the cluster before and after the event, and the other events of the same simulated
-time. A sentence gives Raft's reason for a step only if that reason is known to apply. It may not
-apply if the server runs another Raft implementation (`server.node` names it), or if the user has
-replaced one of the built-in rules (`uses` checks that).
+`context` gives the cluster before and after the event, and the step that it belongs to. A sentence
+states what the messages show under any rule. It says "so" only if the server runs the built-in Raft
+(`server.node` names another), and the user has not replaced the rule that decides (`uses`).
 """
 
+from collections.abc import Sized
+
 from raftcore.explain.node_reasons import known_reason, why_node_refused
-from raftcore.facts.tallies import Quorum, tally
+from raftcore.facts.outcomes import Committed, append_at, commit_at, deletion_at
+from raftcore.facts.tallies import Tally, commits_as_raft, confirmations
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
@@ -19,7 +21,9 @@ from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
+    ClientRequest,
     Entry,
+    Message,
     RequestVote,
     RequestVoteReply,
 )
@@ -27,7 +31,7 @@ from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import entries_text, join_with_and
 from widgets.text.commands import command_text
 from widgets.text.quorums import tally_text
-from widgets.views.narration.sentences.moment import EventContext, Narration
+from widgets.views.narration.sentences.moment import EventContext, Narration, about_step
 
 MAX_NAMED = 3
 """A sentence names at most this many clients. If there are more, it counts them."""
@@ -36,71 +40,99 @@ MAX_NAMED = 3
 def committed(event: events.Committed, context: EventContext) -> Narration | None:
     """A leader has committed entries by counting replicas, or a follower has learned of it."""
     name = event.server
-    server = context.server(event.server)
-    if event.index == server.commit_index:
-        return None
+    server = context.server(name)
     if event.index < server.commit_index:
         text = f"{name} lowers its commitIndex from {server.commit_index} to {event.index}."
         return Narration(f"{text} Figure 2", (name,))
-    if event.index > server.log.last_index:
+    if event.index > max(server.log.last_index, server.commit_index):
         text = f"{name} commits up to {event.index}, but its log ends at {server.log.last_index}."
         return Narration(f"{text} Figure 2", (name,))
-    entries = entries_text(server.commit_index + 1, event.index)
-    if server.role is Role.LEADER:
-        return Narration(
-            _leader_commit_text(event, server, context),
-            (name, *_answered_clients(name, context)),
-            entry=event.index,
-        )
-    cause = context.delivery(name)
-    append_event = context.earlier(events.EntriesAppended, name)
-    source = f" from {cause.source}" if cause else ""
-    predicate = f"learns{source}"
-    if append_event and append_event.entries:
-        predicate = f"appends {_appended_text(append_event)}{source}, and learns"
-    verb, pronoun = ("is", "it") if event.index == server.commit_index + 1 else ("are", "them")
-    repeats = context.moment.repeats(name, server.commit_index + 1, event.index)
-    applies_clause = ""
-    if _applies(event, context):
-        entry_count = event.index - server.commit_index
-        applies_clause = f", and {application_text(pronoun, entry_count, repeats)}"
-    citation = "§8" if repeats else "§5.3"
-    senders = (cause.source,) if cause else ()
-    return Narration(
-        f"{name} {predicate} that {entries} {verb} committed{applies_clause}. {citation}",
-        (name, *senders),
-        entry=event.index,
-    )
-
-
-def _leader_commit_text(event: events.Committed, leader: ServerView, context: EventContext) -> str:
-    """The sentence for a leader's commit, which begins with the majority if that is the reason."""
-    name = leader.id
-    first_index = leader.commit_index + 1
-    last_index = event.index
+    commit = commit_at(context.moment.trace, context.position)
+    if commit is None:
+        return None
+    repeats = context.moment.repeats(name, commit.indexes[0], event.index)
+    application = ""
+    if context.after.servers[name].last_applied >= event.index:  # not while it waits for its disk
+        application = application_text(_pronoun(commit.indexes), len(commit.indexes), repeats)
+    if commit.confirmations is None:
+        text = _follower_commit_text(commit, application, context)
+        return about_step(f"{text}. {'§8' if repeats else '§5.3'}", commit.step, event.index)
     clients = _answered_clients(name, context)
     names = join_with_and(clients) if len(clients) <= MAX_NAMED else f"{len(clients)} clients"
     answers = [f"answers {names}"] if clients else []
-    entries = entries_text(first_index, last_index)
-    pronoun = "it" if first_index == last_index else "them"
-    repeats = context.moment.repeats(name, first_index, last_index)
-    application = application_text(pronoun, last_index - first_index + 1, repeats)
-    citation = "§8" if repeats else "§5.3"
-    next_steps = [application, *answers] if _applies(event, context) else []
+    text = _leader_commit_text(commit, application, answers, bool(repeats), context)
+    return Narration(text, (name, *clients), entry=event.index)
+
+
+def _follower_commit_text(commit: Committed, application: str, context: EventContext) -> str:
+    step = commit.step
+    name = step.server
+    request = step.message
+    entries = _indexes_text(commit.indexes)
+    ending = f", and {application}" if application else ""
+    source = ""
+    if isinstance(request, AppendEntries):
+        source = f" from {request.leader_id}"
+        limit = min(request.leader_commit, request.prev_log_index + len(request.entries))
+        if commit.refusal or commit.indexes[-1] > limit:
+            return (
+                f"{name} commits {entries}{ending}, "
+                f"although {request.leader_id}'s AppendEntries does not allow that"
+            )
+    elif not context.before.uses("answer_append_entries"):
+        return f"{name} commits {entries}{ending}"
+    predicate = f"learns{source}"
+    for event in step.events:
+        if isinstance(event, events.EntriesAppended) and event.entries and source:
+            indexes = range(event.first_index, event.first_index + len(event.entries))
+            predicate = f"appends {_indexes_text(indexes)}{source}, and learns"
+    verb = "is" if len(commit.indexes) == 1 else "are"
+    return f"{name} {predicate} that {entries} {verb} committed{ending}"
+
+
+def _leader_commit_text(
+    commit: Committed, application: str, answers: list[str], has_repeats: bool, context: EventContext
+) -> str:
+    """The sentence for a leader's commit, which begins with the majority if there is one."""
+    name = commit.step.server
+    leader = context.server(name)
+    indexes = commit.indexes
+    entries = _indexes_text(indexes)
+    citation = "§8" if has_repeats else "§5.3"
+    next_steps = [application, *answers] if application else []
     if leader.configuration.all_voters == (name,):
-        steps = join_with_and([f"commits {entries}", *(next_steps if repeats else answers)])
+        steps = join_with_and([f"commits {entries}", *(next_steps if has_repeats else answers)])
         return f"{name}, the only voter, {steps}. {citation}"
-    groups = tally(leader.configuration, _known_holders(leader, last_index)).groups
-    if not (_uses_raft_commit_rule(leader, context) and all(group.is_met for group in groups)):
-        return f"{name} {join_with_and([f'commits {entries}', *next_steps])}. {citation}"
-    term = leader.current_term
+    tally = commit.confirmations
+    assert tally
+    if leader.node or not tally.is_met:
+        text = f"{name} {join_with_and([f'commits {entries}', *next_steps])}."
+        if not leader.node:  # Another Raft's replies need not say what they confirm.
+            last_entry = "it" if len(indexes) == 1 else "the last of them"
+            text += f" Only {tally_text(tally.groups)} confirmed {last_entry}."
+        return f"{text} {citation}"
+    conjunction = "so" if commits_as_raft(context.before, leader) else "and"
+    if commit.earlier_term:
+        predicate = "it is" if len(indexes) == 1 else "they are"
+        return (
+            f"{_confirmation_text(tally, entries)}, and {name} commits {_pronoun(indexes)}, "
+            f"although {predicate} from before its own term. §5.4.2"
+        )
     # Entries of earlier terms are committed only along with one of the leader's own term.
-    if leader.log.term_at(first_index) < term and leader.log.term_at(last_index) == term:
-        cause = _confirmation_text(groups, f"entry {last_index}")
-        outcome = f"{entries} and {application}" if repeats else entries
-        return f"{cause}, from {name}'s own term, so {name} commits {outcome}. §5.4.2"
-    steps = join_with_and([f"commits {pronoun}", *next_steps])
-    return f"{_confirmation_text(groups, entries)}, so {name} {steps}. {citation}"
+    if leader.log.term_at(indexes[0]) < leader.current_term:
+        cause = _confirmation_text(tally, f"entry {indexes[-1]}")
+        outcome = f"{entries} and {application}" if has_repeats else entries
+        return f"{cause}, from {name}'s own term, {conjunction} {name} commits {outcome}. §5.4.2"
+    steps = join_with_and([f"commits {_pronoun(indexes)}", *next_steps])
+    return f"{_confirmation_text(tally, entries)}, {conjunction} {name} {steps}. {citation}"
+
+
+def _indexes_text(indexes: range) -> str:
+    return entries_text(indexes[0], indexes[-1])
+
+
+def _pronoun(entries: Sized) -> str:
+    return "it" if len(entries) == 1 else "them"
 
 
 def application_text(entries: str, entry_count: int, repeats: list[Index]) -> str:
@@ -117,51 +149,28 @@ def application_text(entries: str, entry_count: int, repeats: list[Index]) -> st
     return f"applies {entries}, skipping {exception}"
 
 
-def _confirmation_text(groups: tuple[Quorum, ...], entries: str) -> str:
-    if len(groups) > 1:
-        return f"Both majorities ({tally_text(groups)}) have confirmed {entries}"
-    return f"A majority ({tally_text(groups)}) has confirmed {entries}"
-
-
-def _uses_raft_commit_rule(leader: ServerView, context: EventContext) -> bool:
-    """Whether the leader is known to commit by Raft's own rule."""
-    return not leader.node and context.after.uses("advance_commit_index", "is_quorum")
-
-
-def _applies(event: events.Committed, context: EventContext) -> bool:
-    """Whether the server applies the entries at once. It does not while it waits for its disk."""
-    return context.after.servers[event.server].last_applied >= event.index
-
-
-def _known_holders(leader: ServerView, index: Index) -> set[ServerId]:
-    """The servers that the leader knows to have stored this entry."""
-    followers = {
-        name for name, progress in leader.progress.items() if progress.match_index >= index
-    }
-    return followers | ({leader.id} if leader.synced_index >= index else set())
+def _confirmation_text(tally: Tally, entries: str) -> str:
+    if len(tally.groups) > 1:
+        return f"Both majorities ({tally_text(tally.groups)}) have confirmed {entries}"
+    return f"A majority ({tally_text(tally.groups)}) has confirmed {entries}"
 
 
 def not_committed(event: events.ProgressChanged, context: EventContext) -> Narration | None:
-    """A leader has learned that a majority has an entry of an earlier term.
-
-    That is not enough to commit it (Figure 8).
-    """
+    """A majority has confirmed an entry of an earlier term, which does not commit it (Figure 8)."""
     leader = context.after.servers[event.server]
-    if not _uses_raft_commit_rule(leader, context):
-        return None
     index = event.match_index
     is_uncommitted_old_entry = (
         leader.commit_index < index <= leader.log.last_index
         and leader.log.term_at(index) < leader.current_term
     )
+    if not is_uncommitted_old_entry or not commits_as_raft(context.before, leader):
+        return None
     # An earlier leader may have committed it already.
     is_committed = any(server.known_committed >= index for server in context.after.servers.values())
-    if not is_uncommitted_old_entry or is_committed or context.delivery(leader.id) is None:
+    tally = confirmations(leader, index)
+    if is_committed or not tally.is_met or not isinstance(context.step.message, AppendEntriesReply):
         return None
-    groups = tally(leader.configuration, _known_holders(leader, index)).groups
-    if not all(group.is_met for group in groups):
-        return None
-    confirmation = _confirmation_text(groups, f"entry {index}")
+    confirmation = _confirmation_text(tally, f"entry {index}")
     text = f"{confirmation}, but {leader.id} can't commit it: it is from an older term. §5.4.2"
     return Narration(text, (leader.id, event.follower), entry=index)
 
@@ -177,23 +186,15 @@ def _answered_clients(leader: ServerId, context: EventContext) -> tuple[str, ...
 
 
 def truncated(event: events.LogTruncated, context: EventContext) -> Narration | None:
-    """A follower has deleted entries that conflict with the leader's."""
-    name = event.server
-    cause = context.delivery(event.server)
-    old_last_index = context.server(name).log.last_index
-    if old_last_index <= event.last_index:
+    """A follower has deleted entries. Raft does so only if they conflict with the leader's."""
+    deletion = deletion_at(context.moment.trace, context.position)
+    if deletion is None:
         return None
-    entries = entries_text(event.last_index + 1, old_last_index)
-    # Blame a conflict only under the built-in rule. Another Raft or a user's rule may delete
-    # entries without one.
-    if (
-        cause is None
-        or context.server(name).node
-        or not context.after.uses("answer_append_entries")
-    ):
-        return Narration(f"{name} deletes {entries}. §5.3", (name,), entry=event.last_index + 1)
-    text = f"{name} deletes {entries}: its log conflicts with leader {cause.source}'s. §5.3"
-    return Narration(text, (name, cause.source), cause.id, event.last_index + 1)
+    step = deletion.step
+    text = f"{event.server} deletes {_indexes_text(deletion.indexes)}"
+    if step.delivery and deletion.is_conflict:
+        text += f": its log conflicts with leader {step.delivery.source}'s"
+    return about_step(f"{text}. §5.3", step, deletion.indexes[0])
 
 
 def append_refused(event: events.AppendRefused, context: EventContext) -> Narration:
@@ -214,7 +215,7 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
         text = why_node_refused(context.moment.trace, context.position)
     else:
         text = f"{name} refuses {event.leader}'s AppendEntries: {explanation}"
-    cause = context.delivery(name)
+    cause = context.step.delivery
     return Narration(text, (name, event.leader), cause.id if cause else 0)
 
 
@@ -223,15 +224,13 @@ def retreated(event: events.ProgressChanged, context: EventContext) -> Narration
     name = event.server
     follower = event.follower
     leader = context.server(name)
-    cause = context.delivery(name)
     progress = leader.progress.get(follower)
-    if cause is None or cause.source != follower or progress is None:
+    if progress is None or event.next_index >= progress.next_index:
         return None
-    reply = cause.message
-    is_refusal = isinstance(reply, AppendEntriesReply) and not reply.success
-    if not is_refusal or event.next_index >= progress.next_index:
+    cause = context.step.delivery
+    reply = cause.message if cause and cause.source == follower else None
+    if not cause or not isinstance(reply, AppendEntriesReply) or reply.success:
         return None
-    assert isinstance(reply, AppendEntriesReply)
     step = f"goes back to entry {event.next_index}"
     message_id = cause.id
     for sent in context.later(events.MessageSent, name):
@@ -265,36 +264,30 @@ def _hint_text(refusal: AppendEntriesReply, leader: ServerView, next_index: Inde
 
 
 def appended(event: events.EntriesAppended, context: EventContext) -> Narration | None:
-    name = event.server
-    entries = event.entries
-    if not entries:  # a custom rule may replace the end of a log with nothing
+    append = append_at(context.moment.trace, context.position)
+    if append is None:
         return None
-    cause = context.delivery(event.server)
-    last_index = event.first_index + len(entries) - 1
-    description = _appended_text(event)
+    name = event.server
     server = context.server(name)
+    entries = event.entries
+    last_index = max(append.entries)
+    description = entries_text(event.first_index, last_index)
     if server.role is Role.LEADER:
-        pronoun = "them"
         if len(entries) == 1:
             description = f"{_command(entries[0])} as {description}"
-            pronoun = "it"
-        copy_clause = ""
         if len(server.configuration.members) > 1 and not server.node:
-            copy_clause = f", and starts to copy {pronoun} to the others"
-        return Narration(
-            f"{name} appends {description}{copy_clause}. §5.3", (name,), entry=last_index
-        )
-    source = f" from {cause.source}" if cause else ""
-    label = f" ({_command(entries[0])})" if len(entries) == 1 else ""
-    return Narration(
-        f"{name} appends {description}{label}{source}. §5.3",
-        (name, cause.source) if cause else (name,),
-        entry=last_index,
-    )
-
-
-def _appended_text(event: events.EntriesAppended) -> str:
-    return entries_text(event.first_index, event.first_index + len(event.entries) - 1)
+            description += f", and starts to copy {_pronoun(entries)} to the others"
+        return Narration(f"{name} appends {description}. §5.3", (name,), entry=last_index)
+    if len(entries) == 1:
+        description += f" ({_command(entries[0])})"
+    if append.unsent:
+        description += f", which is not what {append.source} sent"
+    elif append.source:
+        description += f" from {append.source}"
+        description += ", although Figure 2 refuses that AppendEntries" if append.refusal else ""
+    elif isinstance(append.step.message, ClientRequest):
+        description += ", although it does not lead"
+    return about_step(f"{name} appends {description}. §5.3", append.step, last_index)
 
 
 def _command(entry: Entry) -> str:
@@ -317,7 +310,7 @@ def synced(event: events.Synced, context: EventContext) -> Narration:
     messages = context.later(events.MessageSent, name)
     # Another Raft may send what it has not saved, so its messages say nothing about its disk.
     if messages and not server.node:
-        narration = _sent_after_sync(event, messages[0], server.synced_index)
+        narration = _sent_after_sync(event, messages, server)
         if narration is not None:
             return narration
     entry = 0
@@ -334,10 +327,13 @@ def synced(event: events.Synced, context: EventContext) -> Narration:
 
 
 def _sent_after_sync(
-    event: events.Synced, send_event: events.MessageSent, old_synced_index: Index
+    event: events.Synced, sends: list[events.MessageSent], server: ServerView
 ) -> Narration | None:
     """The sentence for a sync and a message about what it stored; None for other messages."""
     name = event.server
+    index = event.last_index
+    new_indexes = range(server.synced_index + 1, index + 1)
+    send_event = sends[0]
     match send_event.message:
         case RequestVote(term=term):
             text = f"{name} has stored its own vote, and asks for votes in term {term}. §5.2"
@@ -345,14 +341,23 @@ def _sent_after_sync(
         case RequestVoteReply(vote_granted=True):
             text = f"{name} has stored its vote, and sends it to {send_event.target}. §5.2"
             return Narration(text, (name, send_event.target), send_event.id)
-        case AppendEntries(entries=entries) if entries and event.last_index > old_synced_index:
-            last_index = event.last_index
-            text = f"{name} has stored entry {last_index}, and sends it to its followers. §5.3"
-            return Narration(text, (name,), entry=last_index)
-        case AppendEntriesReply(success=True, match_index=index) if index > old_synced_index:
+        case AppendEntries() if index in new_indexes:
+            followers = [sent.target for sent in sends if _carries(sent.message, index)]
+            if followers:
+                is_to_all = len(set(followers)) >= len(server.configuration.members) - 1
+                receivers = "its followers" if is_to_all else join_with_and(followers)
+                text = f"{name} has stored entry {index}, and sends it to {receivers}. §5.3"
+                return Narration(text, (name,), entry=index)
+        case AppendEntriesReply(success=True, match_index=index) if index in new_indexes:
             text = f"{name} has stored entry {index}, and tells {send_event.target}. §5.3"
             return Narration(text, (name, send_event.target), send_event.id, index)
     return None
+
+
+def _carries(message: Message, index: Index) -> bool:
+    if not isinstance(message, AppendEntries):
+        return False
+    return message.prev_log_index < index <= message.prev_log_index + len(message.entries)
 
 
 def snapshot_taken(event: events.SnapshotTaken, context: EventContext) -> Narration:
@@ -389,13 +394,13 @@ def switched_to_snapshot(event: events.ProgressChanged, context: EventContext) -
 def snapshot_installed(event: events.SnapshotInstalled, context: EventContext) -> Narration:
     """A follower has replaced its state with the leader's snapshot."""
     name = event.server
-    cause = context.delivery(event.server)
+    cause = context.step.delivery
     snapshot_text = f"{cause.source}'s snapshot" if cause else "a snapshot"
     text = (
         f"{name} installs {snapshot_text}: "
         f"the store as it was after entry {event.last_included_index}. §7"
     )
-    return Narration(text, (name, cause.source) if cause else (name,))
+    return about_step(text, context.step)
 
 
 def configuration_used(

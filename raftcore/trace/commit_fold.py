@@ -4,7 +4,7 @@ The later commit counts, unless a larger majority keeps the earlier log. For exa
 server of a cluster that has grown leads a cluster of its own after a wipe, and harms nobody else.
 """
 
-from raftcore.trace.commit_record import CommitRecord, has_entry
+from raftcore.trace.commit_record import CommitRecord, has_identical_entry
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index
@@ -69,4 +69,6 @@ def _rivals(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:
 
 
 def _holders(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:
-    return [server for server in view.servers.values() if has_entry(server.log, log, index)]
+    return [
+        server for server in view.servers.values() if has_identical_entry(server.log, log, index)
+    ]

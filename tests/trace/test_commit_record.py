@@ -5,7 +5,7 @@ A log is written with a letter for each entry: lower case for a write, upper cas
 
 import pytest
 
-from raftcore.trace.commit_record import CommitRecord, has_entry
+from raftcore.trace.commit_record import CommitRecord, has_identical_entry
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.messages import Entry
@@ -150,5 +150,5 @@ def test_the_commits_of_an_outnumbered_leader_are_lost_and_may_come_back(compact
 
 
 def test_a_snapshot_has_an_entry_only_if_it_ends_in_the_same_log() -> None:
-    assert has_entry(log_of("abc", 3), log_of("abcd"), 1)
-    assert not has_entry(log_of("xyz", 3), log_of("abcd"), 1)
+    assert has_identical_entry(log_of("abc", 3), log_of("abcd"), 1)
+    assert not has_identical_entry(log_of("xyz", 3), log_of("abcd"), 1)

@@ -260,7 +260,7 @@ class FaultSeries:
         self._open: FaultBand | None = None
         self._servers = list(servers)
         self._tracker = FaultTracker(servers, config)
-        self._configuration = Configuration(tuple(self._servers))
+        self._configuration = Configuration()
         self._changed_ms: float | None = None
         """The time of the changes that have no band yet, or None.
 

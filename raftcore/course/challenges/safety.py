@@ -14,6 +14,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import StepViews, judge_lost_write, removed_entries
 from raftcore.course.challenges.wrong_rules import vote_for_all, vote_for_any_log
+from raftcore.facts.logs import has_entry
 from raftcore.staging import NO_TIMEOUTS, cluster_with_leader, with_logs
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -76,7 +77,7 @@ def judge_figure_8(start: ClusterView) -> Judge:
                 holders = {
                     server.id
                     for server in view.servers.values()
-                    if entry in server.log.window(index, index)
+                    if has_entry(server.log, index, entry.term)
                 }
                 if is_quorum(view.configuration, holders):
                     entries_on_majority.add((index, entry.term))

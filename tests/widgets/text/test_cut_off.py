@@ -11,6 +11,8 @@ from raftcore.trace.faults import FaultTracker
 from widgets.text.cluster_status import cluster_status
 from widgets.view_data.series import series_of
 from widgets.view_data.server_faults import server_faults
+from widgets.views.commit_plot.commit_history import BandReader
+from widgets.views.log.logs import cut_off_servers
 from widgets.views.ring.servers import sides
 
 
@@ -86,6 +88,7 @@ def test_only_voters_decide_which_side_is_cut_off(seed: int):
         cluster.run_for(300)
     cluster.partition({cluster.leader, ally})
     cluster.run_for(20)
-    *_, band = series_of(cluster).faults.bands
-    cut_off = {fault.server for fault in band.server_faults if "cut off" in fault.labels}
-    assert cut_off == {*removed, rival}
+    for series in (series_of(cluster), BandReader().up_to(cluster.trace, cluster.now_ms)):
+        *_, band = series.faults.bands
+        cut_off = {fault.server for fault in band.server_faults if "cut off" in fault.labels}
+        assert cut_off == cut_off_servers(cluster.view) == {*removed, rival}

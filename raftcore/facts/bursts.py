@@ -5,6 +5,7 @@ instead, and it then handles them all in order, and last of all a timer that has
 does not mark where one of those steps ends and the next begins.
 """
 
+from collections import deque
 from typing import TypeAlias
 
 from msgspec import Struct
@@ -77,7 +78,7 @@ def _actor(event: ev.Event) -> Address | None:
 
 
 def _continues(previous: ev.Event, event: ev.Event, server: Address) -> bool:
-    if isinstance(event, ev.Synced | ev.Resumed) or previous.at_ms != event.at_ms:
+    if isinstance(event, ev.Synced | ev.Resumed | ev.SnapshotTaken) or previous.at_ms != event.at_ms:
         return False
     is_delivery = isinstance(previous, ev.MessageDelivered) and previous.target == server
     return _actor(event) == server and (is_delivery or _actor(previous) == server)
@@ -98,22 +99,26 @@ def _causes(trace: Trace, start: int, server: Address) -> tuple[list[Cause], int
 
 def _waiting_causes(trace: Trace, end: int, server: Address) -> tuple[list[Cause], int | None]:
     """What has waited for the end of a pause or a sync at this position."""
-    deliveries: list[Cause] = []
+    deliveries: deque[Cause] = deque()
+    timeouts: list[Cause] = []
     sync: ev.Synced | None = None
     for position in range(end, max(end - MAX_EVENTS, -1), -1):
         event = trace[position]
         if isinstance(event, ev.MessageDelivered):
             if event.target == server:
-                deliveries.append(event)
+                deliveries.appendleft(event)
         elif isinstance(event, ev.Acted):
-            if isinstance(event.action, TimeOut | ChangeMembership | TransferLeadership):
-                deliveries.append(None)
+            if isinstance(event.action, TimeOut) and event.action.server == server:
+                timeouts.append(Timeout())  # It goes ahead of the messages.
+            elif isinstance(event.action, ChangeMembership | TransferLeadership):
+                deliveries.appendleft(None)
         elif not isinstance(event, ev.ServerEvent) or event.server != server:
             continue
         elif isinstance(event, ev.Synced) and not sync:
             sync = event
         elif isinstance(event, ev.Paused) and not sync:
-            return deliveries[::-1], None
+            return [*timeouts, *deliveries], None
         elif not isinstance(event, _PASSIVE):
-            return [sync, *reversed(deliveries)], position
+            # A sync counts twice: it releases what was held, and then the server takes a step.
+            return [sync, sync, *timeouts, *deliveries], position
     return [None], None

@@ -1,16 +1,34 @@
-"""What Figure 2 answers to a request, whatever the server that got it has answered."""
+"""What Figure 2 answers to a request, and what is known about a refusal that a server gave."""
 
 from typing import TypeAlias
 
 from msgspec import Struct
 
-from raftcore.trace.view import ServerView
+from raftcore.facts.steps import Step, step_at, step_behind
+from raftcore.trace.trace import Trace
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.extension_messages import PreVote
-from raftcore.vocabulary.messages import AppendEntries, RequestVote
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Message, RequestVote, RequestVoteReply
 from raftcore.vocabulary.reasons import Reason
 
 Request: TypeAlias = AppendEntries | RequestVote | PreVote
+
+_REQUEST_TYPES: dict[type, type[Request]] = {
+    AppendEntriesReply: AppendEntries,
+    RequestVoteReply: RequestVote,
+    PreVoteReply: PreVote,
+}
+_ANSWERING_RULES = "answer_request_vote", "answer_pre_vote", "answer_append_entries"
+# For each reason of a refusal, the names of the rules that can give it.
+_DECIDING_RULES = {
+    Reason.ALREADY_VOTED: ("answer_request_vote", "answer_pre_vote"),
+    Reason.LOG_BEHIND: ("answer_request_vote", "answer_pre_vote"),
+    Reason.LEADER_HEARD: ("hears_leader",),
+    Reason.LOG_GAP: ("answer_append_entries",),
+    Reason.LOG_CONFLICT: ("answer_append_entries",),
+}
 
 
 class Verdict(Struct, frozen=True):
@@ -24,6 +42,62 @@ class Verdict(Struct, frozen=True):
     reason: Reason | None
     server: ServerView
     request: Request
+
+
+class Refusal(Struct, frozen=True):
+    """A server has refused a vote, a pre-vote or an AppendEntries.
+
+    Attributes:
+        event: The event that records the refusal or, if there is none, the reply.
+        server: The server as it refused or, if that moment is unknown, at the event.
+        peer: The sender of the request.
+        reason: The reason that the server gave, or UNKNOWN if that may be untrue.
+        verdict: Figure 2's answer; None if the request or the server's state is unknown.
+    """
+
+    event: ev.VoteDenied | ev.AppendRefused | ev.MessageSent | ev.MessageDelivered
+    server: ServerView
+    peer: ServerId
+    request_type: type[Request]
+    reason: Reason
+    verdict: Verdict | None
+
+
+def refusal_at(trace: Trace, position: int) -> Refusal | None:
+    """The refusal that this event records, sends or delivers; None if it is about none."""
+    event = trace[position]
+    match event:
+        case ev.VoteDenied(server=name, candidate=peer, reason=reason):
+            request_type: type[Request] = PreVote if event.pre_vote else RequestVote
+            step: Step | None = step_at(trace, position)
+        case ev.AppendRefused(server=name, leader=peer, reason=reason):
+            request_type = AppendEntries
+            step = step_at(trace, position)
+        case ev.MessageSent() | ev.MessageDelivered() if _refuses(event.message):
+            name, peer = event.source, event.target
+            reason = getattr(event.message, "reason", None) or Reason.UNKNOWN
+            request_type = _REQUEST_TYPES[type(event.message)]
+            step = step_behind(trace, position)
+        case _:
+            return None
+    view = trace.view_after(position)
+    server = view.servers[name]
+    answer = None
+    if step and step.delivery and step.delivery.source == peer:
+        records = (own for own in step.events if isinstance(own, ev.VoteDenied | ev.AppendRefused))
+        event = next(records, event)
+        server = step.before
+        if isinstance(step.message, request_type) and server.reports_log:
+            answer = verdict(server, step.message)
+    if not answer or answer.reason is not reason:
+        reason = known_reason(view, reason)
+    return Refusal(event, server, peer, request_type, reason, answer)
+
+
+def known_reason(view: ClusterView, reason: Reason) -> Reason:
+    """The reason of a refusal, or UNKNOWN if a custom rule may have given it wrongly."""
+    rules = _DECIDING_RULES.get(reason, _ANSWERING_RULES)
+    return reason if view.uses(*rules) else Reason.UNKNOWN
 
 
 def verdict(server: ServerView, request: Request) -> Verdict:
@@ -44,6 +118,12 @@ def verdict(server: ServerView, request: Request) -> Verdict:
 def request_term(request: Request) -> Term:
     """The term of the request, or of the election that a PreVote asks about."""
     return request.next_term if isinstance(request, PreVote) else request.term
+
+
+def _refuses(message: Message) -> bool:
+    if isinstance(message, RequestVoteReply | PreVoteReply):
+        return not message.vote_granted
+    return isinstance(message, AppendEntriesReply) and not message.success
 
 
 def _log_reason(follower: ServerView, index: Index, term: Term) -> Reason | None:

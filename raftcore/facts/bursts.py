@@ -78,7 +78,10 @@ def _actor(event: ev.Event) -> Address | None:
 
 
 def _continues(previous: ev.Event, event: ev.Event, server: Address) -> bool:
-    if isinstance(event, ev.Synced | ev.Resumed | ev.SnapshotTaken) or previous.at_ms != event.at_ms:
+    if (
+        isinstance(event, ev.Synced | ev.Resumed | ev.SnapshotTaken)
+        or previous.at_ms != event.at_ms
+    ):
         return False
     is_delivery = isinstance(previous, ev.MessageDelivered) and previous.target == server
     return _actor(event) == server and (is_delivery or _actor(previous) == server)

@@ -22,7 +22,9 @@ from raftcore.vocabulary.messages import Message
 
 __all__ = ["Step", "Timeout", "step_at", "step_behind"]
 
-_STATE_CHANGES = ev.RoleChanged | ev.VoteGranted | ev.EntriesAppended | ev.LogTruncated | ev.SnapshotInstalled
+_STATE_CHANGES = (
+    ev.RoleChanged | ev.VoteGranted | ev.EntriesAppended | ev.LogTruncated | ev.SnapshotInstalled
+)
 
 
 class Step(Struct, frozen=True):
@@ -180,10 +182,11 @@ def _answered_request(trace: Trace, position: int, bursts: Sequence[Burst]) -> C
     effects = []
     for place in bursts[-1].positions:
         sent = trace[place]
-        if isinstance(sent, ev.MessageSent) and not sent.copy_of:
-            if (sent.target, type(sent.message)) == (reply.target, type(reply.message)):
-                can_follow = partial(can_answer, sent, view=view)
-                effects.append(_Effect(range(place, place + 1), can_follow, begins_step=True))
+        if not isinstance(sent, ev.MessageSent) or sent.copy_of:
+            continue
+        if (sent.target, type(sent.message)) == (reply.target, type(reply.message)):
+            can_follow = partial(can_answer, sent, view=view)
+            effects.append(_Effect(range(place, place + 1), can_follow, begins_step=True))
     if not _match(effects, causes):
         return None
     [effect] = [effect for effect in effects if position in effect.positions]

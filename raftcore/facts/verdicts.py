@@ -10,8 +10,15 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Message, RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Message,
+    RequestVote,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.step_rules import ProgressRule
 
 Request: TypeAlias = AppendEntries | RequestVote | PreVote
 
@@ -20,7 +27,13 @@ _REQUEST_TYPES: dict[type, type[Request]] = {
     RequestVoteReply: RequestVote,
     PreVoteReply: PreVote,
 }
-_ANSWERING_RULES = "answer_request_vote", "answer_pre_vote", "answer_append_entries"
+_FIGURE_2_REASONS = (
+    Reason.STALE_TERM,
+    Reason.ALREADY_VOTED,
+    Reason.LOG_BEHIND,
+    Reason.LOG_GAP,
+    Reason.LOG_CONFLICT,
+)
 # For each reason of a refusal, the names of the rules that can give it.
 _DECIDING_RULES = {
     Reason.ALREADY_VOTED: ("answer_request_vote", "answer_pre_vote"),
@@ -53,6 +66,7 @@ class Refusal(Struct, frozen=True):
         peer: The sender of the request.
         reason: The reason that the server gave, or UNKNOWN if that may be untrue.
         verdict: Figure 2's answer; None if the request or the server's state is unknown.
+        departure: The rule that a node broke with this refusal, if the lab has recorded that.
     """
 
     event: ev.VoteDenied | ev.AppendRefused | ev.MessageSent | ev.MessageDelivered
@@ -61,6 +75,7 @@ class Refusal(Struct, frozen=True):
     request_type: type[Request]
     reason: Reason
     verdict: Verdict | None
+    departure: ev.Departed | None
 
 
 def refusal_at(trace: Trace, position: int) -> Refusal | None:
@@ -89,15 +104,20 @@ def refusal_at(trace: Trace, position: int) -> Refusal | None:
         server = step.before
         if isinstance(step.message, request_type) and server.reports_log:
             answer = verdict(server, step.message)
-    if not answer or answer.reason is not reason:
+    if not answer or reason not in _FIGURE_2_REASONS:
         reason = known_reason(view, reason)
-    return Refusal(event, server, peer, request_type, reason, answer)
+    elif answer.reason is not reason:
+        reason = Reason.UNKNOWN
+    rule = ProgressRule.ACCEPT_ENTRIES if request_type is AppendEntries else ProgressRule.GRANT_VOTE
+    recorded = (step.after if step else server).departures
+    departures = {(own.rule, own.peer, own.at_ms): own for own in recorded}
+    departure = departures.get((rule, peer, event.at_ms))
+    return Refusal(event, server, peer, request_type, reason, answer, departure)
 
 
 def known_reason(view: ClusterView, reason: Reason) -> Reason:
     """The reason of a refusal, or UNKNOWN if a custom rule may have given it wrongly."""
-    rules = _DECIDING_RULES.get(reason, _ANSWERING_RULES)
-    return reason if view.uses(*rules) else Reason.UNKNOWN
+    return reason if view.uses(*_DECIDING_RULES.get(reason, ())) else Reason.UNKNOWN
 
 
 def verdict(server: ServerView, request: Request) -> Verdict:

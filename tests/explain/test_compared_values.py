@@ -11,7 +11,7 @@ from helpers.random_faults import act_at_random, repair
 from raftcore import Cluster, Config, Rules
 from raftcore.consensus import Reason
 from raftcore.consensus.state import NodeState
-from raftcore.explain.node_reasons import why_refused_at
+from raftcore.explain.refusal import why_refused_at
 from raftcore.vocabulary.events import MessageDelivered, MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
 from widgets.play.commands import AskAboutEvent

@@ -13,7 +13,7 @@ from raftcore import Cluster
 from raftcore.checks.causes import Cause
 from raftcore.conformance import check_node
 from raftcore.explain import why_no_leader, why_not_committed
-from raftcore.explain.node_reasons import why_refused_at
+from raftcore.explain.refusal import why_refused_at
 from raftcore.fuzz import silent
 from raftcore.nodes import AppendEntries
 from raftcore.vocabulary.events import (

@@ -7,6 +7,7 @@ from zlib import crc32
 from msgspec import UNSET
 
 from raftcore._support.printable import printable
+from raftcore.explain.refusal import reason_suffix
 from raftcore.statemachine.command_text import format_command
 from raftcore.statemachine.display_text import LONGEST_KEY, key_text, value_text, whole_command_text
 from raftcore.vocabulary import actions, events
@@ -30,7 +31,6 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.wording import describe_configuration, join_with_and
 from widgets.text.format import LONGEST_DETAIL, clip, span
-from widgets.text.reasons import reason_suffix
 
 MAX_ARGUMENTS = 6
 """How many arguments of a custom command are shown."""

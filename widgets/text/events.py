@@ -8,6 +8,7 @@ from math import inf
 from typing import Any
 
 from raftcore._support.printable import printable
+from raftcore.explain.refusal import reason_text
 from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
@@ -27,7 +28,6 @@ from widgets.text.commands import (
 from widgets.text.faults import disk_fault_texts, link_fault_texts
 from widgets.text.format import clip, span
 from widgets.text.messages import message_text
-from widgets.text.reasons import reason_text
 
 MAX_LISTED = 4
 """The maximum number of entries or changes that one line names."""

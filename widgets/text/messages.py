@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import assert_never
 
 from raftcore._support.printable import printable
+from raftcore.explain.refusal import reason_suffix, reason_text
 from raftcore.statemachine.display_text import value_text
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
@@ -33,7 +34,6 @@ from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text, commands_text
 from widgets.text.format import clip
-from widgets.text.reasons import reason_suffix, reason_text
 
 _LONGEST_OPAQUE_VALUE = 12
 """How many characters of each value are shown in the commands of an opaque message."""

@@ -6,6 +6,7 @@ A function's `context` has the other events of the same moment, and the cluster'
 
 from math import inf
 
+from raftcore.explain.refusal import loss_clause
 from raftcore.facts.logs import holds
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
@@ -31,14 +32,6 @@ from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text
 from widgets.text.messages import message_name
 from widgets.views.narration.sentences.moment import EventContext, Narration
-
-DROPS = {
-    Reason.LINK_CUT: "the link is cut",
-    Reason.SERVER_DOWN: "{target} is down",
-    Reason.SERVER_FULL: "{target}'s inbox is full",
-    Reason.SENDER_DOWN: "its sender lost power",
-    Reason.QUEUE_FULL: "the queue for {target} is full",
-}
 
 SECTIONS: dict[type[Message], str] = {
     RequestVote: "§5.2",
@@ -225,16 +218,8 @@ def _client_reply(event: events.MessageDelivered, reply: ClientReply) -> str:
 
 
 def dropped(event: events.MessageDropped, context: EventContext) -> Narration:
-    link = context.before.links.get(
-        (event.source, event.target), context.before.config.healthy_link
-    )
-    if event.reason is Reason.LOST:
-        reason_suffix = ": the link loses some messages" if link.loss else ""
-    elif event.reason is Reason.LINK_CUT and link.up:
-        reason_suffix = ": the link was cut when it was sent"
-    else:
-        template = DROPS.get(event.reason, event.reason.value)
-        reason_suffix = f": {template.format(target=event.target)}"
+    cause = loss_clause(event, context.before)
+    reason_suffix = f": {cause}" if cause else ""
     name = message_name(event.message)
     text = f"{event.source}'s {name} to {event.target} is lost{reason_suffix}. §5.5"
     return Narration(text, (event.source, event.target), event.id)

@@ -5,16 +5,11 @@ Each public function narrates one event, or returns None if its sentence does no
 before the event. A node is a server that runs another Raft, and may report less about itself.
 """
 
-from raftcore.explain.node_reasons import known_reason, why_node_refused
-from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId
-from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
-from raftcore.vocabulary.messages import RequestVote
+from raftcore.vocabulary.extension_messages import TimeoutNow
 from raftcore.vocabulary.quorum import is_quorum
-from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import join_with_and
-from widgets.text.events import vote_refusal_text
 from widgets.views.narration.sentences.moment import EventContext, Narration, count_text
 
 
@@ -244,59 +239,6 @@ def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narra
         "two candidates might split the vote. §5.2"
     )
     return Narration(text, (event.server, event.candidate))
-
-
-def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
-    if known_reason(context.before, event.reason) is Reason.UNKNOWN:
-        text = why_node_refused(context.moment.trace, context.position)
-    else:
-        text = f"{vote_refusal_text(event)}: {_why_refused(event, context)}"
-    cause = context.delivery(event.server)
-    return Narration(text, (event.server, event.candidate), cause.id if cause else 0)
-
-
-def _why_refused(event: events.VoteDenied, context: EventContext) -> str:
-    voter = context.server(event.server)
-    match event.reason:
-        case Reason.LOG_BEHIND:
-            return _compare_logs(event, voter, context)
-        case Reason.ALREADY_VOTED if voter.voted_for:
-            candidate = "itself" if voter.voted_for == voter.id else voter.voted_for
-            return f"it has already voted for {candidate} in term {voter.current_term}. §5.2"
-        case Reason.STALE_TERM:
-            return f"{voter.id} is already in term {voter.current_term}. §5.1"
-        case Reason.LEADER_HEARD:
-            return f"{_leader_activity(voter)}. Thesis 4.2.3"
-    return f"{event.reason.value}."
-
-
-def _compare_logs(event: events.VoteDenied, voter: ServerView, context: EventContext) -> str:
-    """A sentence on why the voter's log is more up to date than the candidate's (§5.4.1)."""
-    cause = context.delivery(event.server)
-    if cause is None or not isinstance(cause.message, PreVote | RequestVote):
-        return "its own log is more up to date. §5.4.1"
-    candidate_term = cause.message.last_log_term
-    candidate_index = cause.message.last_log_index
-    own_term, own_index = voter.log.end
-    if not candidate_index:
-        return f"{event.candidate}'s log is empty, and {voter.id}'s is not. §5.4.1"
-    if candidate_term != own_term:
-        return (
-            f"{event.candidate}'s last entry is from term {candidate_term}, "
-            f"and {voter.id}'s from term {own_term}. §5.4.1"
-        )
-    return (
-        f"{event.candidate}'s log ends at entry {candidate_index}, "
-        f"and {voter.id}'s at entry {own_index}. §5.4.1"
-    )
-
-
-def _leader_activity(voter: ServerView) -> str:
-    """Why a server believes that there is a leader."""
-    if voter.role is Role.LEADER:
-        return f"{voter.id} is the leader"
-    activity = f"heard from {voter.leader}" if voter.leader else "started, or heard from a leader,"
-    return f"{voter.id} {activity} less than an election timeout ago"
 
 
 def transfer_started(event: events.TransferStarted, context: EventContext) -> Narration:

@@ -1,5 +1,8 @@
 """Finds the refusal that a sentence is about, so that Why? can explain it."""
 
+from raftcore.explain.refusal import refusal_sentence
+from raftcore.facts.steps import step_at
+from raftcore.facts.verdicts import refusal_at
 from raftcore.vocabulary import events
 from raftcore.vocabulary.extension_messages import InstallSnapshot, PreVoteReply
 from raftcore.vocabulary.messages import AppendEntriesReply, ClientRequest, RequestVoteReply
@@ -12,6 +15,15 @@ REFUSED_REQUESTS: dict[type, str] = {
     PreVoteReply: "to pre-vote for {}",
     AppendEntriesReply: "{}'s AppendEntries",
 }
+
+
+def refused(event: events.VoteDenied | events.AppendRefused, context: EventContext) -> Narration:
+    trace = context.moment.trace
+    refusal = refusal_at(trace, context.position)
+    assert refusal
+    cause = step_at(trace, context.position).delivery
+    names = event.server, refusal.peer
+    return Narration(refusal_sentence(refusal), names, cause.id if cause else 0)
 
 
 def refused_by_rule(event: events.MessageSent, context: EventContext) -> Narration | None:

@@ -7,7 +7,6 @@ apply if the server runs another Raft implementation (`server.node` names it), o
 replaced one of the built-in rules (`uses` checks that).
 """
 
-from raftcore.explain.node_reasons import known_reason, why_node_refused
 from raftcore.facts.tallies import Quorum, tally
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
@@ -23,7 +22,6 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import entries_text, join_with_and
 from widgets.text.commands import command_text
 from widgets.text.quorums import tally_text
@@ -194,28 +192,6 @@ def truncated(event: events.LogTruncated, context: EventContext) -> Narration | 
         return Narration(f"{name} deletes {entries}. §5.3", (name,), entry=event.last_index + 1)
     text = f"{name} deletes {entries}: its log conflicts with leader {cause.source}'s. §5.3"
     return Narration(text, (name, cause.source), cause.id, event.last_index + 1)
-
-
-def append_refused(event: events.AppendRefused, context: EventContext) -> Narration:
-    name = event.server
-    prev_index = event.prev_log_index
-    reasons = {
-        Reason.STALE_TERM: (
-            f"{event.leader} sent it in term {event.term}, and {name} is in term "
-            f"{context.server(name).current_term}. §5.1"
-        ),
-        Reason.LOG_GAP: f"{name} lacks the preceding entry, at index {prev_index}. §5.3",
-        Reason.LOG_CONFLICT: (
-            f"the preceding entry, at index {prev_index}, has a different term on {name}. §5.3"
-        ),
-    }
-    explanation = reasons.get(event.reason, f"{event.reason.value}.")
-    if known_reason(context.before, event.reason) is Reason.UNKNOWN:
-        text = why_node_refused(context.moment.trace, context.position)
-    else:
-        text = f"{name} refuses {event.leader}'s AppendEntries: {explanation}"
-    cause = context.delivery(name)
-    return Narration(text, (name, event.leader), cause.id if cause else 0)
 
 
 def retreated(event: events.ProgressChanged, context: EventContext) -> Narration | None:

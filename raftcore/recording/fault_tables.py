@@ -22,9 +22,7 @@ def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]
     # A fault's `began` is its position in the trace, and `names` are its servers and clients.
     leaders = _leaders_at(rows, [fault.began for _, fault in numbered_faults])
     commits = Commits(rows)
-    outage_rows = find_outages(
-        rows, scenario.config, commits, [fault for _, fault in numbered_faults]
-    )
+    outage_rows = find_outages(rows, scenario, commits, [fault for _, fault in numbered_faults])
     outages = intervals_to_frame(OUTAGES, outage_rows, "from_ms", "to_ms", rows.now_ms)
     outage_ms = outages.groupby("fault")["duration_ms"].sum()
     faults = []

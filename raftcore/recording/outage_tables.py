@@ -6,9 +6,9 @@ stalls if it refuses commands for an election timeout, while it tries to transfe
 Each outage belongs to at most one fault. That is an estimate, so the outage's times never depend
 on it. docs/use/reference/tables.md states the limits.
 
-A "period" is a time in which one leader had a quorum. Its `elected` and `ended`, like a fault's
-`began` and `ended`, are positions in the trace. Its "suspects" are the servers whose faults could
-explain its end.
+A "period" is a time in which one leader had a quorum. Its `ended`, like the `began` and `ended` of
+a fault or a leadership, is a position in the trace. Its "suspects" are the servers whose faults
+could explain its end.
 """
 
 from collections.abc import Iterator, Sequence
@@ -26,7 +26,7 @@ from raftcore.recording.quorum_periods import QuorumPeriod, Trigger, find_quorum
 from raftcore.trace.faults import Fault
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.scenario import Scenario
 
 _GRADUAL_FAULT_KINDS = ("delay", "loss", "reordering", "disk")
 """The kinds of faults that can delay commits at any time, although the leader has a quorum."""
@@ -95,27 +95,27 @@ class Commits:
     def _appends_of_leader(self, period: QuorumPeriod) -> Array:
         """The positions at which the leader appended, from its election until the period's end."""
         end_position = int(min(period.ended, len(self._rows)))
-        first, last = self._appends.searchsorted([period.elected, end_position])
+        first, last = self._appends.searchsorted([period.leadership.began, end_position])
         appends = self._appends[first:last]
         servers = self._rows.codes("server")
-        leader_appends: Array = appends[servers[appends] == servers[period.elected]]
+        leader_appends: Array = appends[servers[appends] == servers[period.leadership.began]]
         return leader_appends
 
 
 def find_outages(
-    rows: EventRows, config: Config, commits: Commits, faults: Sequence[Fault]
+    rows: EventRows, scenario: Scenario, commits: Commits, faults: Sequence[Fault]
 ) -> list[dict[str, Any]]:
     """The rows of the table in chronological order. `faults` are numbered from 1."""
     if not len(rows):
         return []
-    periods = find_quorum_periods(rows, config)
+    periods = find_quorum_periods(rows, scenario)
     blame = _Blame(faults)
     start = _Outage(from_ms=0.0, to_ms=inf, cause="start")
     if periods:
         start.to_ms = periods[0].from_ms
         start.next_leader = periods[0].leader
     parts: list[_Outage] = []
-    for _, leadership in groupby(periods, key=attrgetter("elected")):
+    for _, leadership in groupby(periods, key=attrgetter("leadership")):
         parts += _stalls(list(leadership), commits, blame, rows.now_ms)
     parts += _failed_transfers(rows, periods, blame)
     parts += _between_periods(periods, commits, blame)

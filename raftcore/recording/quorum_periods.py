@@ -5,30 +5,32 @@ timeout is too slow, although entries may still be committed late. In detail:
 
 - The timeout lasts longer if all clocks are slow. A fast clock does not shorten it here; if that
   clock makes its server depose the leader, the period ends anyway.
-- `vocabulary/connection.py` decides which links are too slow, or lose too much. A link "carries"
-  if messages can pass over it at all.
+- `facts/reach.py` decides whom a leader reaches, as on the screen. A link "carries" if messages can
+  pass over it at all.
 - A follower that receives a snapshot can't append until it has the whole snapshot (§7).
 - A full disk counts from the write that fails, since the trace does not say how much room is left.
 """
 
 from collections.abc import Mapping
 from math import inf
-from operator import itemgetter
+from operator import attrgetter, itemgetter
 from typing import Any
 
 import numpy as np
 from msgspec import Struct
+from msgspec.structs import replace
 
+from raftcore.facts.reach import is_running, possible_followers, problem_between
 from raftcore.recording.event_rows import EventRows
+from raftcore.trace.fold import apply_event, empty_view
+from raftcore.trace.leaderships import Leadership, LeadershipTracker
+from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT, Address, Role, ServerId, Term
+from raftcore.vocabulary.basic_types import CANDIDATE, SNAPSHOT, ServerId, Term, is_client_name
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.connection import link_problem
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import is_quorum
-from raftcore.vocabulary.regions import distance_ms
+from raftcore.vocabulary.scenario import Scenario
 
 _QUORUM_EVENTS = (
     ev.RoleChanged,
@@ -47,10 +49,7 @@ _QUORUM_EVENTS = (
 )
 
 _CAUSE_AT_LEADER: Mapping[type, str] = {
-    ev.Crashed: "leader crashed",
-    ev.Halted: "leader halted",
     ev.Paused: "leader paused",
-    ev.RoleChanged: "leader stepped down",
     ev.ConfigurationChanged: "membership changed",
     ev.DiskChanged: "leader's disk stuck",
     ev.ProgressChanged: "majority waits for a snapshot",
@@ -58,7 +57,7 @@ _CAUSE_AT_LEADER: Mapping[type, str] = {
 _CAUSE_ELSEWHERE: Mapping[type, str] = {
     ev.Crashed: "majority down",
     ev.Halted: "majority down",
-    ev.Paused: "majority down",
+    ev.Paused: "majority paused",
     ev.RoleChanged: "majority in a later term",
     ev.LinkChanged: "links cut",
     ev.DiskChanged: "majority's disks stuck",
@@ -82,7 +81,6 @@ class QuorumPeriod(Struct):
     """A leader had a quorum from `from_ms` to `to_ms`, which is infinite while that lasts.
 
     Attributes:
-        elected: The position in the trace at which the leader was elected.
         timeout_ms: The longest election timeout on the fastest clock. If it changes, a new period
             begins.
         config: The cluster's settings when the period ended, or else the latest ones.
@@ -92,8 +90,7 @@ class QuorumPeriod(Struct):
         suspects: Without a trigger, the servers whose faults could have taken the quorum away.
     """
 
-    leader: ServerId
-    elected: int
+    leadership: Leadership
     timeout_ms: float
     from_ms: float
     config: Config
@@ -103,33 +100,37 @@ class QuorumPeriod(Struct):
     trigger: Trigger | None = None
     suspects: set[ServerId] = set()
 
+    @property
+    def leader(self) -> ServerId:
+        return self.leadership.leader
 
-def find_quorum_periods(rows: EventRows, config: Config) -> list[QuorumPeriod]:
+
+def find_quorum_periods(rows: EventRows, scenario: Scenario) -> list[QuorumPeriod]:
     """The periods in chronological order. They don't overlap."""
-    cluster = _Cluster(config)
+    cluster = _Cluster(scenario)
     periods: list[QuorumPeriod] = []
     period: QuorumPeriod | None = None
     for position, event in sorted(
         rows.events(*_QUORUM_EVENTS) + _snapshot_progress(rows), key=itemgetter(0)
     ):
+        if type(event) is ev.LinkChanged and any(map(is_client_name, (event.source, event.target))):
+            continue
         cluster.absorb(event, position)
-        leader = cluster.leader_that_can_commit()
+        leadership = cluster.leadership_that_can_commit()
+        config = cluster.view.config
         if period is not None:
-            period.config = cluster.config
-            if leader == period.leader and cluster.timeout_ms() == period.timeout_ms:
+            period.config = config
+            if leadership is period.leadership and cluster.timeout_ms() == period.timeout_ms:
                 continue
             period.to_ms = event.at_ms
             period.ended = position
-            if leader is None:
-                period.cause = _cause(event, period.leader, cluster)
-                period.trigger = cluster.trigger_of(event, period.leader)
+            if leadership is None:
+                period.cause = _cause(event, period.leadership, cluster)
+                period.trigger = cluster.trigger_of(event, period.leadership)
                 period.suspects = cluster.suspects_of(event, period.leader)
             period = None
-        if leader is not None:
-            election_position = cluster.servers[leader].elected
-            period = QuorumPeriod(
-                leader, election_position, cluster.timeout_ms(), event.at_ms, cluster.config
-            )
+        if leadership is not None:
+            period = QuorumPeriod(leadership, cluster.timeout_ms(), event.at_ms, config)
             periods.append(period)
     return periods
 
@@ -164,168 +165,106 @@ def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
     )
 
 
-def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
+def _cause(event: Any, leadership: Leadership, cluster: "_Cluster") -> str:
+    if leadership.ended < inf:
+        return f"leader {leadership.ended_by}"
     if type(event) is ev.ConfigChanged and not event.config.healthy_link.carries:
         return "links cut"
     if type(event) in (ev.ConfigChanged, ev.ClockRateChanged):
-        return cluster.what_is_too_slow(leader)
+        return cluster.what_is_too_slow(leadership.leader)
     if type(event) is ev.LinkChanged and event.link.carries:
         return "links too slow"
-    is_at_leader = getattr(event, "server", None) == leader
+    is_at_leader = getattr(event, "server", None) == leadership.leader
     causes = _CAUSE_AT_LEADER if is_at_leader else _CAUSE_ELSEWHERE
     return causes[type(event)]
 
 
-class _Server(Struct):
-    """A server's state as it affects quorums.
+class _Cluster:
+    """The part of the run's state that decides whether a leader can commit.
 
-    Attributes:
-        clock_rate: The speed of its clock, capped at 1.
-        elected: The position in the trace at which it last became the leader.
-        led_term: The term that it won then.
-        transfer: The latest transfer of leadership to this server.
+    Its view is made only from the few events that matter here, so it has no logs and no messages.
     """
 
-    alive: bool = True
-    paused: bool = False
-    disk: DiskState | None = None
-    clock_rate: float = 1.0
-    role: Role = Role.FOLLOWER
-    term: Term = 0
-    elected: int = 0
-    led_term: Term = 0
-    transfer: ev.TransferStarted | None = None
-    configuration: Configuration = Configuration()
-    sends_snapshot_to: set[ServerId] = set()
-
-
-class _Cluster:
-    """The part of the run's state that decides whether a leader can commit."""
-
-    def __init__(self, config: Config) -> None:
-        self.config = config
-        self.servers: dict[ServerId, _Server] = {}
-        self.links: dict[tuple[Address, Address], Link] = {}
-        self.candidacies: dict[Term, dict[ServerId, float]] = {}
+    def __init__(self, scenario: Scenario) -> None:
+        names = (f"S{number}" for number in range(1, scenario.size + 1))
+        self.view = empty_view(names, scenario.config, has_fates=False)
+        self._leaderships = LeadershipTracker()
+        self._candidacies: dict[Term, dict[ServerId, float]] = {}
         """The servers that started each term by themselves, and when they did."""
-
-    def timeout_ms(self) -> float:
-        """The longest election timeout, on the fastest clock."""
-        return self.config.election_timeout_ms[1] / self._fastest_clock_rate()
-
-    def _fastest_clock_rate(self) -> float:
-        """The rate of the fastest running clock.
+        self._transfers: dict[ServerId, ev.TransferStarted] = {}
+        """The latest transfer of leadership to each server."""
+        self._clock_rate = 1.0
+        """The rate of the fastest running clock, but at most 1.
 
         It sets the cluster's pace, since a follower's slow clock may have no effect at all.
         """
-        rates = [server.clock_rate for server in self.servers.values() if server.alive]
-        return max(rates, default=1.0)
 
-    def _has_slow_disk(self, server: _Server) -> bool:
-        shortest_ms, longest_ms = self.config.election_timeout_ms
-        # With check-quorum, the limit is stricter, since a leader steps down without answers.
-        limit_ms = shortest_ms if self.config.check_quorum else longest_ms
-        disk = server.disk or DiskState(self.config.sync_ms)
-        return disk.sync_fails or disk.sync_ms * self._fastest_clock_rate() >= limit_ms
-
-    def _answers_in_time(self, server: _Server) -> bool:
-        """Whether a server stores entries and answers in time."""
-        return server.alive and not (server.paused or self._has_slow_disk(server))
-
-    def absorb(self, event: Any, position: int) -> None:
-        if type(event) is ev.LinkChanged:
-            self.links[event.source, event.target] = event.link
-            return
-        if type(event) is ev.ConfigChanged:
-            # Forget the links without a fault, so that they follow the new Config.
-            self.links = {
-                ends: link for ends, link in self.links.items() if link != self.config.healthy_link
-            }
-            self.config = event.config
-            return
-        server = self._server(event.server)
+    def absorb(self, event: ev.Event, position: int) -> None:
         match event:
-            case ev.RoleChanged():
-                self._change_role(server, event, position)
-            case ev.ProgressChanged() if event.state is SNAPSHOT:
-                server.sends_snapshot_to.add(event.follower)
-            case ev.ProgressChanged():
-                server.sends_snapshot_to.discard(event.follower)
-            case ev.ConfigurationChanged():
-                server.configuration = event.configuration
-            case ev.Crashed() | ev.Halted():
-                server.alive = False
-                server.paused = False
-                server.role = Role.FOLLOWER
-            case ev.Created():
-                self.servers[event.server] = _Server()
-            case ev.Restarted():
-                server.alive = True
-                server.term = event.current_term
-            case ev.Paused() | ev.Resumed():
-                server.paused = type(event) is ev.Paused
+            case ev.Restarted():  # its entries would not fit the view's empty log
+                event = replace(event, entries=(), snapshot=None)
             case ev.TransferStarted():
-                self._server(event.target).transfer = event
-            case ev.DiskChanged():
-                server.disk = event.disk
-            case ev.ClockRateChanged():
-                server.clock_rate = min(event.rate, 1.0)
+                self._transfers[event.target] = event
+            # Some other Raft implementations report only terms, not candidates. So the first server
+            # that is seen in a term also counts as a candidate of that term.
+            case ev.RoleChanged() if event.role is CANDIDATE or event.term not in self._candidacies:
+                self._candidacies.setdefault(event.term, {})[event.server] = event.at_ms
+        self.view = apply_event(self.view, event)
+        self._leaderships.absorb(event, position)
+        rates = [server.clock_rate for server in self.view.servers.values() if server.alive]
+        self._clock_rate = min(max(rates, default=1.0), 1.0)
 
-    def _change_role(self, server: _Server, event: ev.RoleChanged, position: int) -> None:
-        server.role = event.role
-        server.term = event.term
-        server.sends_snapshot_to = set()
-        if event.role is LEADER:
-            server.elected = position
-            server.led_term = event.term
-        # Some other Raft implementations report only terms, not candidates. So the first server
-        # that is seen in a term also counts as a candidate of that term.
-        is_first_in_term = event.term not in self.candidacies
-        if event.role is Role.CANDIDATE or is_first_in_term:
-            self.candidacies.setdefault(event.term, {})[event.server] = event.at_ms
+    def timeout_ms(self) -> float:
+        """The longest election timeout, on the fastest clock."""
+        return self.view.config.election_timeout_ms[1] / self._clock_rate
 
-    def leader_that_can_commit(self) -> ServerId | None:
-        """The leader of the highest term that can exchange messages with a majority, or None."""
-        leaders = [
+    def _has_slow_disk(self, server: ServerView) -> bool:
+        config = self.view.config
+        shortest_ms, longest_ms = config.election_timeout_ms
+        # With check-quorum, the limit is stricter, since a leader steps down without answers.
+        limit_ms = shortest_ms if config.check_quorum else longest_ms
+        disk = server.disk or DiskState(config.sync_ms)
+        return disk.sync_fails or disk.sync_ms * self._clock_rate >= limit_ms
+
+    def leadership_that_can_commit(self) -> Leadership | None:
+        """That of the highest term whose leader can exchange messages with a majority, or None."""
+        leaderships = filter(self._can_commit, self._leaderships.current.values())
+        return max(leaderships, key=attrgetter("term"), default=None)
+
+    def _can_commit(self, leadership: Leadership) -> bool:
+        leader = self.view.servers[leadership.leader]
+        if not is_running(leader) or self._has_slow_disk(leader):
+            return False
+        return is_quorum(leader.configuration, self._appending_voters(leader))
+
+    def _appending_voters(self, leader: ServerView) -> set[ServerId]:
+        """The voters that can store the leader's entries and answer in time, and the leader."""
+        return {
             name
-            for name, server in self.servers.items()
-            if server.role is LEADER and self._answers_in_time(server)
-        ]
-        return max(
-            filter(self._reaches_majority, leaders),
-            key=lambda name: self.servers[name].term,
-            default=None,
-        )
+            for name in possible_followers(self.view, leader)
+            if name == leader.id or not self._is_held_up(name, leader)
+        }
 
-    def _reaches_majority(self, leader: ServerId) -> bool:
-        configuration = self.servers[leader].configuration
-        return is_quorum(
-            configuration,
-            {name for name in configuration.all_voters if self._can_replicate_to(leader, name)},
-        )
+    def _is_held_up(self, follower: ServerId, leader: ServerView) -> bool:
+        progress = leader.progress.get(follower)
+        receives_snapshot = progress is not None and progress.state is SNAPSHOT
+        return receives_snapshot or self._has_slow_disk(self.view.servers[follower])
 
-    def _can_replicate_to(self, leader: ServerId, name: ServerId) -> bool:
-        if name == leader:
-            return True
-        server = self._server(name)
-        leader_state = self.servers[leader]
-        can_append = server.term <= leader_state.term and name not in leader_state.sends_snapshot_to
-        return can_append and self._is_connected(leader, name) and self._answers_in_time(server)
-
-    def trigger_of(self, event: ev.Event, leader: ServerId) -> Trigger | None:
+    def trigger_of(self, event: ev.Event, leadership: Leadership) -> Trigger | None:
         """The timeout that led to this event, if it is a change of role or term."""
         if not isinstance(event, ev.RoleChanged):
             return None
-        if event.server == leader and event.term == self.servers[leader].led_term:
+        leader = leadership.leader
+        if leadership.ended_by == "stepped down" and not leadership.later_term:
             return self._trigger_of_stepping_down(leader, event.at_ms)
-        candidacies = self.candidacies[event.term]
+        candidacies = self._candidacies[event.term]
         # Blame the latest candidate of this term, preferring those that can reach this server: one
         # that is still cut off can't have told it of the term.
         candidate = max(
             candidacies, key=lambda name: (self._carries(name, event.server), candidacies[name])
         )
         at_ms = candidacies[candidate]
-        transfer = self._server(candidate).transfer
+        transfer = self._transfers.get(candidate)
         if (
             transfer
             and transfer.server == leader
@@ -336,50 +275,36 @@ class _Cluster:
         suspect_groups = ({candidate}, {leader})
         return Trigger(at_ms, suspects=suspect_groups)
 
-    def suspects_of(self, event: ev.Event, leader: ServerId) -> set[ServerId]:
+    def suspects_of(self, event: ev.Event, name: ServerId) -> set[ServerId]:
         """The servers whose faults could explain that the leader has no quorum after this event."""
         if isinstance(event, ev.ConfigChanged):
             return set()
         if isinstance(event, ev.LinkChanged):
             return {event.source, event.target}
-        voters = self.servers[leader].configuration.all_voters
-        return {name for name in voters if not self._can_replicate_to(leader, name)}
+        leader = self.view.servers[name]
+        return set(leader.configuration.all_voters) - self._appending_voters(leader)
 
     def _trigger_of_stepping_down(self, leader: ServerId, at_ms: float) -> Trigger:
         """A leader steps down in its own term if it misses a quorum, or has been removed."""
-        voters = set(self.servers[leader].configuration.all_voters)
+        voters = set(self.view.servers[leader].configuration.all_voters)
         if leader not in voters:  # it was removed, so no fault is to blame
             return Trigger(at_ms, suspects=())
         suspect_groups = ({leader}, voters)
         return Trigger(at_ms, suspects=suspect_groups)
 
     def _carries(self, source: ServerId, target: ServerId) -> bool:
-        return self.links.get((source, target), self.config.healthy_link).carries
+        return self.view.links.get((source, target), self.view.config.healthy_link).carries
 
-    def what_is_too_slow(self, leader: ServerId) -> str:
+    def what_is_too_slow(self, name: ServerId) -> str:
         """What keeps this leader from committing after timeouts, clocks or delays have changed."""
-        if not self._answers_in_time(self.servers[leader]):
+        leader = self.view.servers[name]
+        if self._has_slow_disk(leader):
             return "leader's disk stuck"
-        configuration = self.servers[leader].configuration
         connected_voters = {
-            name
-            for name in configuration.all_voters
-            if name == leader or self._is_connected(leader, name)
+            voter
+            for voter in leader.configuration.all_voters
+            if voter == name or not problem_between(self.view, leader, self.view.servers[voter])
         }
-        if is_quorum(configuration, connected_voters):
+        if is_quorum(leader.configuration, connected_voters):
             return "majority's disks stuck"
         return "links too slow"
-
-    def _is_connected(self, leader: ServerId, follower: ServerId) -> bool:
-        problem = link_problem(
-            self.config,
-            self.links.get((leader, follower)),
-            self.links.get((follower, leader)),
-            self._server(leader).clock_rate,
-            self._server(follower).clock_rate,
-            distance_ms(self.config, leader, follower),
-        )
-        return problem is None
-
-    def _server(self, name: ServerId) -> _Server:
-        return self.servers.setdefault(name, _Server())

@@ -1,8 +1,10 @@
 """The definition of a leadership, for the tables and for everything on the screen.
 
 A server leads from its election until it changes its role or stops. A pause does not end that.
+It "steps down" if it gives up the role while it runs, for whatever reason.
 """
 
+from collections.abc import Mapping
 from math import inf
 from typing import Literal, TypeAlias
 
@@ -15,7 +17,13 @@ from raftcore.vocabulary.events import Crashed, Event, Halted, RoleChanged
 LEADERSHIP_EVENTS: EventTypes = frozenset({RoleChanged, Crashed, Halted})
 """The types of events that begin or end a leadership."""
 
-Ending: TypeAlias = Literal["leads", "stepped down", "later term", "crashed", "halted"]
+Ending: TypeAlias = Literal["leads", "stepped down", "crashed", "halted"]
+
+_ENDINGS: Mapping[type[Event], Ending] = {
+    RoleChanged: "stepped down",
+    Crashed: "crashed",
+    Halted: "halted",
+}
 
 
 class Leadership(Struct):
@@ -24,6 +32,7 @@ class Leadership(Struct):
     Attributes:
         began: The position in the trace at which it began.
         ended: The position at which it ended; infinite while it lasts.
+        later_term: Whether it stepped down because of a later term, and not within its own.
     """
 
     leader: ServerId
@@ -33,6 +42,7 @@ class Leadership(Struct):
     to_ms: float = inf
     ended: float = inf
     ended_by: Ending = "leads"
+    later_term: bool = False
 
 
 class LeadershipTracker(Struct):
@@ -58,13 +68,8 @@ class LeadershipTracker(Struct):
         if leadership is not None:
             leadership.to_ms = event.at_ms
             leadership.ended = position
-            leadership.ended_by = _ending(event, leadership.term)
+            leadership.ended_by = _ENDINGS[type(event)]
+            leadership.later_term = isinstance(event, RoleChanged) and event.term > leadership.term
         if isinstance(event, RoleChanged) and event.role is LEADER:
             self.current[event.server] = Leadership(event.server, event.term, event.at_ms, position)
         return self.current.get(event.server)
-
-
-def _ending(event: RoleChanged | Crashed | Halted, term: Term) -> Ending:
-    if isinstance(event, RoleChanged):
-        return "stepped down" if event.term == term else "later term"
-    return "crashed" if isinstance(event, Crashed) else "halted"

@@ -180,15 +180,55 @@ def test_leaderships_have_a_reason_for_their_end() -> None:
     cluster.set_disk(cluster.leader, sync_fails=True)
     cluster.submit("SET x 1", through=cluster.leader)
     cluster.run_for(1_000)
-    assert cluster.recording.leaderships["ended_by"].tolist() == [
-        "stepped down",
-        "later term",
-        "crashed",
-        "halted",
+    assert plain(cluster.recording.leaderships[["ended_by", "later_term"]]) == [
+        ("stepped down", False),
+        ("stepped down", True),
+        ("crashed", False),
+        ("halted", False),
     ]
     cluster = Cluster(size=3, seed=7, config=PRODUCTION)
     cluster.run_until(lambda cluster: cluster.leader)
     assert cluster.recording.leaderships["ended_by"].tolist() == ["leads"]
+
+
+def assert_that_both_tables_tell_the_same_endings(run: Recording) -> None:
+    """A leader steps down when it becomes a follower while it runs, for whatever reason."""
+    words = {ev.RoleChanged: "stepped down", ev.Crashed: "crashed", ev.Halted: "halted"}
+    led_terms: dict[str, int] = {}
+    endings = {}
+    for event in run.trace.select(frozenset(words), 0, len(run.trace)):
+        role = getattr(event, "role", None)
+        if term := led_terms.pop(event.server, None):
+            is_later = role is not None and event.term > term
+            endings[event.server, term] = (words[type(event)], is_later, event.at_ms)
+        if role is Role.LEADER:
+            led_terms[event.server] = event.term
+    ended = run.leaderships.query("not open").set_index(["leader", "term"])
+    rows = plain(ended[["ended_by", "later_term", "to_ms"]])
+    assert dict(zip(ended.index, rows, strict=True)) == endings
+    for outage in run.outages.fillna({"to_ms": run.now_ms}).itertuples():
+        if outage.cause.removeprefix("leader ") in words.values():
+            assert outage.cause in {
+                f"leader {word}"
+                for (leader, _), (word, _, at_ms) in endings.items()
+                if leader == outage.leader and outage.from_ms <= at_ms <= outage.to_ms
+            }
+
+
+@every_run
+def test_stepped_down_means_the_same_in_leaderships_and_outages(seed: int) -> None:
+    assert_that_both_tables_tell_the_same_endings(run_of(seed).recording)
+
+
+def test_a_leader_that_hears_of_a_later_term_has_stepped_down_in_both_tables(tmp_path) -> None:
+    cluster = Cluster(seed=1, loss=0.2)
+    cluster.start_workload(rate=5, read_share=0)
+    cluster.run_for(60_000)
+    cluster.recording.save(tmp_path / "run.parquet")
+    run = Recording.load(tmp_path / "run.parquet")
+    outage_count = (run.outages["cause"] == "leader stepped down").sum()
+    assert 0 < outage_count <= (run.leaderships["ended_by"] == "stepped down").sum()
+    assert_that_both_tables_tell_the_same_endings(run)
 
 
 # ---- removals

@@ -151,6 +151,15 @@ def test_only_a_majority_of_stuck_disks_is_an_outage(fault: dict[str, float]) ->
     assert cluster.recording.outages["cause"].iloc[-1] == "majority's disks stuck"
 
 
+@pytest.mark.parametrize("fault, word", [(Cluster.crash, "down"), (Cluster.pause, "paused")])
+def test_a_paused_majority_is_not_called_down(fault, word: str) -> None:
+    cluster = led_by()
+    for follower in cluster.followers:
+        fault(cluster, follower)
+    cluster.run_for(100)
+    assert cluster.recording.outages["cause"].iloc[-1] == f"majority {word}"
+
+
 def test_without_check_quorum_a_sync_may_take_until_the_longest_timeout() -> None:
     """A leader then waits for as long as its followers do."""
     cluster = led_by(config=Config(pre_vote=True, leader_guard=True))

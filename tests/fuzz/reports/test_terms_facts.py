@@ -28,7 +28,6 @@ from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import AppendEntriesReply, RequestVoteReply
 from raftcore.vocabulary.reasons import Reason
 
-ENDINGS = {"election": "later term", "later term": "later term"}
 
 
 class Told:
@@ -159,11 +158,11 @@ def test_wins_and_step_downs_are_those_of_the_leaderships(told: Told):
     wins = [(win.server, win.term, at_ms) for win, _, at_ms in told.facts(facts.Won)]
     assert sorted(wins) == sorted((row.leader, row.term, row.from_ms) for row in rows)
     endings = [
-        (fact.server, at_ms, ENDINGS.get(fact.reason, "stepped down"))
+        (fact.server, at_ms, fact.reason in ("election", "later term"))
         for fact, _, at_ms in told.facts(facts.SteppedDown)
     ]
-    ended_rows = [row for row in rows if row.ended_by in ("later term", "stepped down")]
-    assert sorted(endings) == sorted((row.leader, row.to_ms, row.ended_by) for row in ended_rows)
+    ended_rows = [row for row in rows if row.ended_by == "stepped down"]
+    assert sorted(endings) == sorted((row.leader, row.to_ms, row.later_term) for row in ended_rows)
 
 
 def test_an_election_that_is_called_lost_is_never_won_later(told: Told):

@@ -8,6 +8,7 @@ from math import inf
 from typing import Any
 
 from raftcore._support.printable import printable
+from raftcore.explain.refusal import reason_text
 from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
@@ -27,7 +28,6 @@ from widgets.text.commands import (
 from widgets.text.faults import disk_fault_texts, link_fault_texts
 from widgets.text.format import clip, span
 from widgets.text.messages import message_text
-from widgets.text.reasons import reason_text
 
 MAX_LISTED = 4
 """The maximum number of entries or changes that one line names."""
@@ -165,13 +165,10 @@ def membership_change_ended(event: events.MembershipChangeEnded) -> str:
 
 
 def vote_denied(event: events.VoteDenied) -> str:
-    term_text = f" in term {event.term}" if event.pre_vote else ""
-    return f"{vote_refusal_text(event)}{term_text}: {reason_text(event.reason)}"
-
-
-def vote_refusal_text(event: events.VoteDenied) -> str:
-    verb = "pre-vote" if event.pre_vote else "vote"
-    return f"{event.server} refuses to {verb} for {event.candidate}"
+    reason = reason_text(event.reason)
+    if event.pre_vote:
+        return f"{event.server} refuses to pre-vote for {event.candidate} in term {event.term}: {reason}"
+    return f"{event.server} refuses to vote for {event.candidate}: {reason}"
 
 
 def vote_counted(event: events.VoteCounted) -> str:

@@ -149,7 +149,10 @@ def test_a_step_stops_at_each_vote_that_elects_a_leader_and_none_is_called_decis
                 vote_times.setdefault((event.server, event.candidate, event.term), event.at_ms)
             elif isinstance(event, ev.RoleChanged) and event.role is Role.LEADER:
                 # A wrong rule may grant a vote without recording it.
-                keys = {(name, event.server, event.term) for name in voters(trace, position, event.server)}
+                keys = {
+                    (name, event.server, event.term)
+                    for name in voters(trace, position, event.server)
+                }
                 assert {vote_times[key] for key in keys & vote_times.keys()} <= stop_times, seed
         assert not any(re.search("votes for .* makes a majority", text) for text in texts.values())
 
@@ -172,7 +175,7 @@ def test_a_match_index_that_is_too_high_is_not_told_as_a_confirmation():
         if sum(server.log.last_index >= commit.index for server in servers) == 1:
             texts.append(narrate(trace, trace.position_at(commit.at_ms)).text)
     assert texts
-    assert texts == [Mentions("commits … Too few … 1 of 3")] * len(texts)
+    assert texts == [Mentions("commits … Only 1 of 3 confirmed")] * len(texts)
 
 
 def test_a_restart_after_a_kill_says_which_entries_are_not_synced():

@@ -6,9 +6,12 @@ A function's `context` has the other events of the same moment, and the cluster'
 
 from math import inf
 
-from raftcore.facts.logs import holds
+from raftcore.explain.refusal import loss_clause, reason_text
+from raftcore.facts.bursts import waits_for_disk
+from raftcore.facts.logs import has_same_entry
+from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.basic_types import Index, Role
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
@@ -31,14 +34,6 @@ from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text
 from widgets.text.messages import message_name
 from widgets.views.narration.sentences.moment import EventContext, Narration
-
-DROPS = {
-    Reason.LINK_CUT: "the link is cut",
-    Reason.SERVER_DOWN: "{target} is down",
-    Reason.SERVER_FULL: "{target}'s inbox is full",
-    Reason.SENDER_DOWN: "its sender lost power",
-    Reason.QUEUE_FULL: "the queue for {target} is full",
-}
 
 SECTIONS: dict[type[Message], str] = {
     RequestVote: "§5.2",
@@ -65,14 +60,22 @@ def section(message: Message) -> str:
 
 def delivered(event: events.MessageDelivered, context: EventContext) -> Narration:
     target = context.before.servers.get(event.target)
-    if target is not None and target.paused:
-        name = message_name(event.message)
-        text = f"{event.source}'s {name} waits at {event.target}, which is paused."
+    if target and (obstacle := _obstacle_text(target, context)):
+        text = f"{event.source}'s {message_name(event.message)} waits at {target.id}, {obstacle}."
     else:
         text = _arrival(event, context)
     return Narration(
         f"{text} {section(event.message)}".rstrip(), (event.target, event.source), event.id
     )
+
+
+def _obstacle_text(server: ServerView, context: EventContext) -> str:
+    """A clause on why the server does not handle a message as it arrives; "" if it does."""
+    if server.paused:
+        return "which is paused"
+    # Another Raft need not save what it changes.
+    is_syncing = not server.node and waits_for_disk(context.moment.trace, context.position)
+    return "whose disk is syncing" if is_syncing else ""
 
 
 def first_piece(event: events.MessageDelivered, context: EventContext) -> Narration | None:
@@ -108,7 +111,7 @@ def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
         case ClientRequest():
             return _request_arrival(event, context)
         case ClientReply():
-            return _client_reply(event, message)
+            return _client_reply(event, context, message)
     return f"{source}'s {message_name(message)} reaches {target}."
 
 
@@ -134,12 +137,11 @@ def _snapshot_arrival(
 
 def _has_all_entries(context: EventContext, server: str, message: AppendEntries) -> bool:
     """Whether the message has entries, and none of them is new to the server (§5.3)."""
-    receiver = context.server(server)
-    if receiver.node or not message.entries or not context.before.uses("answer_append_entries"):
-        return False
-    last_index = message.prev_log_index + len(message.entries)
-    log = receiver.log
-    return holds(log, last_index) and log.term_at(last_index) == message.entries[-1].term
+    first_index = message.prev_log_index + 1
+    own_entries = context.server(server).log.window(
+        first_index, first_index + len(message.entries) - 1
+    )
+    return bool(own_entries) and own_entries == message.entries
 
 
 def _restarts_timer(context: EventContext, server: str) -> bool:
@@ -157,7 +159,7 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
     progress = next((change for change in changes if change.follower == follower), None)
     match reply:
         case AppendEntriesReply(success=True, match_index=match) if progress and match:
-            return f"{leader} learns that {follower}'s log matches its own up to entry {match}."
+            return _match_text(context.server(follower), context.server(leader), match, context)
         case AppendEntriesReply(success=False) | InstallSnapshotReply(reason=Reason.STALE_TERM):
             return f"{leader} learns that {follower} refused its message."
         case InstallSnapshotReply(installed=True, last_included_index=index):
@@ -172,6 +174,17 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
     return f"{follower}'s reply reaches {leader}, and brings nothing new."
 
 
+def _match_text(
+    follower: ServerView, leader: ServerView, index: Index, context: EventContext
+) -> str:
+    """The sentence for a confirmation, which a wrong rule may give for what the log lacks."""
+    if not has_same_entry(follower.log, leader.log, index):
+        return f"{follower.id} confirms entry {index} to {leader.id}, but their logs differ there."
+    if context.before.replaced_rules:  # Then logs may share an entry, and differ before it.
+        return f"{leader.id} learns that {follower.id} has entry {index}."
+    return f"{leader.id} learns that {follower.id}'s log matches its own up to entry {index}."
+
+
 def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted: bool) -> str:
     source = event.source
     target = event.target
@@ -179,10 +192,17 @@ def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted
     if not granted:
         verb = "would not vote" if vote_kind == "pre-vote" else "refused to vote"
         return f"{target} learns that {source} {verb} for it."
-    leads = target in context.before.servers and context.server(target).role is Role.LEADER
-    if not leads and context.server(target).node:
+    receiver = context.server(target)
+    if receiver.role is Role.LEADER:
+        reason = "already leads"
+    elif receiver.node:
         return f"{source}'s {vote_kind} reaches {target}."
-    reason = "already leads" if leads else "no longer counts it"
+    elif source in (receiver.pre_votes if vote_kind == "pre-vote" else receiver.votes):
+        reason = f"has already counted {source}"
+    elif source in context.after.servers[target].replies.keys() - receiver.replies.keys():
+        reason = "does not count it"  # although it is for this election
+    else:
+        reason = "no longer counts it"
     return f"{source}'s {vote_kind} reaches {target}, which {reason}."
 
 
@@ -207,34 +227,27 @@ def _request_arrival(event: events.MessageDelivered, context: EventContext) -> s
     return f"{client}'s request reaches {server}."
 
 
-def _client_reply(event: events.MessageDelivered, reply: ClientReply) -> str:
+def _client_reply(event: events.MessageDelivered, context: EventContext, reply: ClientReply) -> str:
     """The sentence for a reply that does not complete the client's command."""
     server = event.source
     client = event.target
     if reply.is_answer:
-        if reply.sequence_num < 0:  # the reply to a request to open a session
+        operation = context.before.pending.get(client)
+        if operation and operation.request_num == reply.sequence_num < 0:  # It asked for a session.
             return f"{client} has a session now."
-        return f"{server}'s reply reaches {client}, which already has its result."
+        return f"{server}'s reply reaches {client}, which no longer waits for it."
+    # The server may be wrong about the leader, or out of date by now.
     if reply.leader_id:
-        return f"{client} learns from {server} that {reply.leader_id} leads."
+        return f"{client} hears from {server} that {reply.leader_id} leads."
     if reply.reason is Reason.NOT_LEADER:
-        return f"{client} learns that {server} does not lead."
-    return (
-        f"{server} gives {client} no result: {reply.reason.value if reply.reason else 'no reason'}."
-    )
+        return f"{client} hears that {server} does not lead."
+    reason = reason_text(reply.reason) if reply.reason else "no reason"
+    return f"{server} gives {client} no result: {reason}."
 
 
 def dropped(event: events.MessageDropped, context: EventContext) -> Narration:
-    link = context.before.links.get(
-        (event.source, event.target), context.before.config.healthy_link
-    )
-    if event.reason is Reason.LOST:
-        reason_suffix = ": the link loses some messages" if link.loss else ""
-    elif event.reason is Reason.LINK_CUT and link.up:
-        reason_suffix = ": the link was cut when it was sent"
-    else:
-        template = DROPS.get(event.reason, event.reason.value)
-        reason_suffix = f": {template.format(target=event.target)}"
+    cause = loss_clause(event, context.before)
+    reason_suffix = f": {cause}" if cause else ""
     name = message_name(event.message)
     text = f"{event.source}'s {name} to {event.target} is lost{reason_suffix}. §5.5"
     return Narration(text, (event.source, event.target), event.id)

@@ -17,7 +17,7 @@ from raftcore.vocabulary.events import (
     Completed,
     Crashed,
     Halted,
-    RoleChanged
+    RoleChanged,
 )
 
 E = TypeVar("E", bound=AnyEvent)

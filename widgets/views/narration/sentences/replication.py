@@ -8,7 +8,6 @@ states what the messages show under any rule. It says "so" only if the server ru
 
 from collections.abc import Sized
 
-from raftcore.explain.node_reasons import known_reason, why_node_refused
 from raftcore.facts.outcomes import Committed, append_at, commit_at, deletion_at
 from raftcore.facts.tallies import Tally, commits_as_raft, confirmations
 from raftcore.trace.view import ServerView
@@ -27,7 +26,6 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import entries_text, join_with_and
 from widgets.text.commands import command_text
 from widgets.text.quorums import tally_text
@@ -91,7 +89,11 @@ def _follower_commit_text(commit: Committed, application: str, context: EventCon
 
 
 def _leader_commit_text(
-    commit: Committed, application: str, answers: list[str], has_repeats: bool, context: EventContext
+    commit: Committed,
+    application: str,
+    answers: list[str],
+    has_repeats: bool,
+    context: EventContext,
 ) -> str:
     """The sentence for a leader's commit, which begins with the majority if there is one."""
     name = commit.step.server
@@ -195,28 +197,6 @@ def truncated(event: events.LogTruncated, context: EventContext) -> Narration | 
     if step.delivery and deletion.is_conflict:
         text += f": its log conflicts with leader {step.delivery.source}'s"
     return about_step(f"{text}. §5.3", step, deletion.indexes[0])
-
-
-def append_refused(event: events.AppendRefused, context: EventContext) -> Narration:
-    name = event.server
-    prev_index = event.prev_log_index
-    reasons = {
-        Reason.STALE_TERM: (
-            f"{event.leader} sent it in term {event.term}, and {name} is in term "
-            f"{context.server(name).current_term}. §5.1"
-        ),
-        Reason.LOG_GAP: f"{name} lacks the preceding entry, at index {prev_index}. §5.3",
-        Reason.LOG_CONFLICT: (
-            f"the preceding entry, at index {prev_index}, has a different term on {name}. §5.3"
-        ),
-    }
-    explanation = reasons.get(event.reason, f"{event.reason.value}.")
-    if known_reason(context.before, event.reason) is Reason.UNKNOWN:
-        text = why_node_refused(context.moment.trace, context.position)
-    else:
-        text = f"{name} refuses {event.leader}'s AppendEntries: {explanation}"
-    cause = context.step.delivery
-    return Narration(text, (name, event.leader), cause.id if cause else 0)
 
 
 def retreated(event: events.ProgressChanged, context: EventContext) -> Narration | None:
@@ -335,10 +315,10 @@ def _sent_after_sync(
     new_indexes = range(server.synced_index + 1, index + 1)
     send_event = sends[0]
     match send_event.message:
-        case RequestVote(term=term):
+        case RequestVote(term=term) if event.voted_for == name:
             text = f"{name} has stored its own vote, and asks for votes in term {term}. §5.2"
             return Narration(text, (name,))
-        case RequestVoteReply(vote_granted=True):
+        case RequestVoteReply(vote_granted=True) if event.voted_for == send_event.target:
             text = f"{name} has stored its vote, and sends it to {send_event.target}. §5.2"
             return Narration(text, (name, send_event.target), send_event.id)
         case AppendEntries() if index in new_indexes:

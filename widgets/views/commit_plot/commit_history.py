@@ -10,14 +10,12 @@ from math import inf, isnan, nan
 
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Index, ServerId
-from raftcore.vocabulary.events import ConfigurationChanged, Crashed, Halted
+from raftcore.vocabulary.events import Crashed, Halted
 from widgets.view_data.samples import Sample
 from widgets.view_data.series import BAND_EVENTS, FULL_BANDS, Retention, Step, TimelineSeries
 
 # Keep the whole run, but hardly any steps: the commit indexes come from samples instead.
 ONLY_BANDS = Retention(inf, FULL_BANDS, inf)
-# The configuration decides which side of a partition is cut off.
-READ_EVENTS = BAND_EVENTS | {ConfigurationChanged}
 
 
 class BandReader:
@@ -39,7 +37,7 @@ class BandReader:
             )
         _, position, series = progress
         end = max(position, trace.position_at(at_ms))
-        for event in trace.select(READ_EVENTS, position, end):
+        for event in trace.select(BAND_EVENTS, position, end):
             if isinstance(event, Crashed | Halted):
                 # Commit events are not read, so look up the index that the line drops from.
                 series.servers[event.server].commits.add(event.at_ms, _commit_before(trace, event))

@@ -5,10 +5,10 @@ faults. Whether an event is notable often depends on earlier ones, so small trac
 """
 
 from bisect import bisect_left
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from itertools import chain
 from math import inf
-from typing import Literal, Self, TypeAlias, get_args
+from typing import ClassVar, Literal, Self, TypeAlias, get_args
 
 from msgspec import Struct, field
 
@@ -54,6 +54,8 @@ NotableKind: TypeAlias = Literal[
     "retreat",
 ]
 """If an event has two kinds, the one that comes first in this list is used."""
+
+_MessageTrackers: TypeAlias = dict[type, Callable[..., NotableKind | None]]
 
 STEP_ONLY_KINDS: frozenset[NotableKind] = frozenset({"vote", "answer", "retreat"})
 """Steps stop at these, but they are not narrated while the lab plays.
@@ -334,50 +336,69 @@ class NotableEvents(TraceReader[_Savepoint]):
             if type(event) in ROUTINE_EVENTS:
                 continue
             if type(event) is events.MessageSent:  # nearly half of all events
-                kind = self._absorb_sent(event, position)
+                absorb = self._ON_SENT.get(type(event.message))
             elif type(event) is events.MessageDelivered:
-                kind = self._absorb_delivery(event)
+                absorb = self._ON_DELIVERY.get(type(event.message))
             else:
-                kind = self._absorb_change(event, position)
-            if kind:
+                self._absorb_change(event, position)
+                continue
+            if absorb and (kind := absorb(self, event, event.message)):
                 self._add(kind, event, position)
-            if type(event) in FAULT_EVENTS and self._context.faults.absorb(event):
-                self._add_fault(event, position)
 
     def _add(self, kind: NotableKind, event: Event, position: int) -> None:
         self._by_kind[kind].append(NotableEvent(position, event.at_ms, kind))
 
-    def _absorb_sent(self, event: events.MessageSent, position: int) -> NotableKind | None:
-        """Track what is sent, and return the event's kind if it is notable."""
-        message = event.message
-        if type(message) is ClientRequest:
-            return "request" if self._context.retries.record_request(event, message) else None
-        if type(message) is ClientReply and message.sequence_num > 0:  # not about a session
-            if message.is_answer:
-                self._add_answered_commit(event)
-            return "refusal" if message.reason is Reason.NOT_LEADER and message.leader_id else None
-        if type(message) is RequestVoteReply and is_refusal_without_reason(message):
-            # A user's rule leaves only this reply. Another Raft's refusals have events.
-            return None if self._has_nodes or event.copy_of else "refusal"
-        return None
+    def _request_sent(
+        self, event: events.MessageSent, request: ClientRequest
+    ) -> NotableKind | None:
+        return "request" if self._context.retries.record_request(event, request) else None
 
-    def _absorb_delivery(self, event: events.MessageDelivered) -> NotableKind | None:
-        """Track what arrives, and return the event's kind if it is notable."""
+    def _reply_sent(self, event: events.MessageSent, reply: ClientReply) -> NotableKind | None:
+        """A refusal that names the leader is notable, and so is the commit behind an answer."""
+        if reply.sequence_num <= 0:  # about a session
+            return None
         context = self._context
-        message = event.message
-        if type(message) is AppendEntriesReply and not message.success:
-            context.refusal_arrival = (event.target, event.source, event.at_ms)
-        elif type(message) is ClientReply:
-            context.retries.record_reply(event, message)
-        elif type(message) is InstallSnapshot and message.data and not message.offset:
-            is_awaited = event.target in context.awaiting_piece
-            context.awaiting_piece.discard(event.target)
-            # The only piece is notable when it is installed.
-            return "snapshot" if is_awaited and not message.done else None
-        return None
+        commit = context.write.commit_that_caused(event)
+        if commit and reply.is_answer and commit not in self._by_kind["commit"][-1:]:
+            self._by_kind["commit"].append(commit)
+            context.write.answered_index = context.inherited.committed
+        return "refusal" if reply.reason is Reason.NOT_LEADER and reply.leader_id else None
 
-    def _absorb_change(self, event: Event, position: int) -> NotableKind | None:
-        """Track any other event, and return its kind if it is notable."""
+    def _vote_sent(self, event: events.MessageSent, reply: RequestVoteReply) -> NotableKind | None:
+        """A user's rule may refuse by its reply alone. Another Raft's refusals have events."""
+        is_by_rule = is_refusal_without_reason(reply) and not self._has_nodes
+        return "refusal" if is_by_rule and not event.copy_of else None
+
+    def _reply_arrived(self, event: events.MessageDelivered, reply: ClientReply) -> None:
+        self._context.retries.record_reply(event, reply)
+
+    def _append_answered(self, event: events.MessageDelivered, reply: AppendEntriesReply) -> None:
+        if not reply.success:
+            self._context.refusal_arrival = (event.target, event.source, event.at_ms)
+
+    def _piece_arrived(
+        self, event: events.MessageDelivered, piece: InstallSnapshot
+    ) -> NotableKind | None:
+        awaiting_piece = self._context.awaiting_piece
+        if event.target not in awaiting_piece or piece.offset or not piece.data:
+            return None
+        awaiting_piece.remove(event.target)
+        return None if piece.done else "snapshot"  # The only piece is notable when it is installed.
+
+    # By type of message: the method that tracks it, and returns the event's kind if it is notable.
+    _ON_SENT: ClassVar[_MessageTrackers] = {
+        ClientRequest: _request_sent,
+        ClientReply: _reply_sent,
+        RequestVoteReply: _vote_sent,
+    }
+    _ON_DELIVERY: ClassVar[_MessageTrackers] = {
+        ClientReply: _reply_arrived,
+        AppendEntriesReply: _append_answered,
+        InstallSnapshot: _piece_arrived,
+    }
+
+    def _absorb_change(self, event: Event, position: int) -> None:
+        """Track any event but a message's sending or delivery, and add it if it is notable."""
         context = self._context
         if type(event) in LEADERSHIP_EVENTS:
             self._absorb_role(event, position)
@@ -392,8 +413,11 @@ class NotableEvents(TraceReader[_Savepoint]):
         if type(event) in CATCH_UP_EVENTS:
             catches_up = context.catch_ups.absorb(event, context.leaderships.current)
             if catches_up and not kind:
-                return "catch-up"
-        return kind
+                kind = "catch-up"
+        if kind:
+            self._add(kind, event, position)
+        if type(event) in FAULT_EVENTS and context.faults.absorb(event):
+            self._add_fault(event, position)
 
     def _absorb_role(self, event: Event, position: int) -> None:
         """Track the roles, and add a transition of Figure 4."""
@@ -492,14 +516,6 @@ class NotableEvents(TraceReader[_Savepoint]):
                 is_first_to_apply = context.write.record_follower_commit(index)
                 return "apply" if is_first_to_apply else None
         return None
-
-    def _add_answered_commit(self, answer: events.MessageSent) -> None:
-        """Add the commit that an answer follows from."""
-        context = self._context
-        commit = context.write.commit_that_caused(answer)
-        if commit and commit not in self._by_kind["commit"][-1:]:
-            self._by_kind["commit"].append(commit)
-            context.write.answered_index = context.inherited.committed
 
     def before(self, position: int, omitted: Container[NotableKind] = ()) -> NotableEvent | None:
         """The latest notable event before this position, of a kind that is not omitted; or None."""

@@ -165,10 +165,10 @@ def membership_change_ended(event: events.MembershipChangeEnded) -> str:
 
 
 def vote_denied(event: events.VoteDenied) -> str:
+    verb = "pre-vote" if event.pre_vote else "vote"
+    term_text = f" in term {event.term}" if event.pre_vote else ""
     reason = reason_text(event.reason)
-    if event.pre_vote:
-        return f"{event.server} refuses to pre-vote for {event.candidate} in term {event.term}: {reason}"
-    return f"{event.server} refuses to vote for {event.candidate}: {reason}"
+    return f"{event.server} refuses to {verb} for {event.candidate}{term_text}: {reason}"
 
 
 def vote_counted(event: events.VoteCounted) -> str:

@@ -183,20 +183,21 @@ def _submit_text(action: Submit) -> str:
 
 def _narrate_moment(moment: Moment) -> Narration | None:
     """The first sentence in SENTENCES that applies, for the latest event to which it applies."""
-    kinds = set(map(type, moment.events))
+    places: dict[type, list[int]] = {}
+    for place, event in enumerate(moment.events):
+        places.setdefault(type(event), []).append(place)
     for kind, default_sentence in SENTENCES:
-        if kind not in kinds:
+        if kind not in places:
             continue
         sentence_of = default_sentence
         # Another Raft may report too little for the usual sentence, so use a more cautious one.
         if default_sentence in opaque.REPLACEMENTS and moment.after.known < Facts.FIGURE_2:
             sentence_of = opaque.REPLACEMENTS[default_sentence]
-        for place in reversed(range(len(moment.events))):
+        for place in reversed(places[kind]):
             event = moment.events[place]
-            if type(event) is kind:
-                context = EventContext(moment, place)
-                narration = sentence_of(event, context)
-                if narration is not None:
-                    narration = replace(narration, refusal=refusals.position_of(event, context))
-                    return _with_other_roles(narration, event, moment)
+            context = EventContext(moment, place)
+            narration = sentence_of(event, context)
+            if narration is not None:
+                narration = replace(narration, refusal=refusals.position_of(event, context))
+                return _with_other_roles(narration, event, moment)
     return None

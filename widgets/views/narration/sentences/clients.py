@@ -49,14 +49,15 @@ def _outcome_text(event: events.Completed, context: EventContext) -> str:
 
 def _stale_text(event: events.Completed, key: str, context: EventContext) -> str:
     """A sentence on a write that was applied before this read began, and that it misses; or ""."""
-    servers = context.after.servers.values()
     # Another Raft, or a custom rule, need not report the index of a read.
     if not event.ok or not event.index or context.after.has_nodes:
         return ""
-    if all(server.last_applied <= event.index for server in servers):  # saves the search below
+    start_ms = event.at_ms - event.latency_ms
+    known_indexes = [index for index, at_ms in context.after.recent_commits if at_ms < start_ms]
+    if known_indexes and known_indexes[-1] <= event.index:  # saves going back to an earlier view
         return ""
     trace = context.moment.trace
-    start = trace.view_after(trace.position_before(event.at_ms - event.latency_ms))
+    start = trace.view_after(trace.position_before(start_ms))
     newest = max(start.servers.values(), key=lambda server: server.last_applied)
     value = newest.encoded_store.get(key)
     if newest.last_applied <= event.index or value == event.value:

@@ -137,10 +137,8 @@ def _snapshot_arrival(
 
 def _has_all_entries(context: EventContext, server: str, message: AppendEntries) -> bool:
     """Whether the message has entries, and none of them is new to the server (§5.3)."""
-    first_index = message.prev_log_index + 1
-    own_entries = context.server(server).log.window(
-        first_index, first_index + len(message.entries) - 1
-    )
+    last_index = message.prev_log_index + len(message.entries)
+    own_entries = context.server(server).log.window(message.prev_log_index + 1, last_index)
     return bool(own_entries) and own_entries == message.entries
 
 

@@ -17,6 +17,7 @@ from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import PreVoteReply, TimeoutNow
 from raftcore.vocabulary.wording import join_with_and
+from widgets.text.messages import message_name
 from widgets.text.quorums import tally_text
 from widgets.views.narration.sentences.moment import EventContext, Narration, about_step
 
@@ -61,7 +62,11 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
                 f"No majority has answered {name} within an election timeout: it steps down. "
                 "Thesis 6.2"
             )
-        case "unknown":
+        case "unknown" if delivery := context.step.delivery:
+            text = (
+                f"{name} steps down on {delivery.source}'s {message_name(delivery.message)}. §5.2"
+            )
+        case _:
             text = f"{name} steps down, and does not report why."
     return Narration(text, (name,))
 

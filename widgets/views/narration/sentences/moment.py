@@ -62,7 +62,10 @@ class Moment:
     def __init__(self, trace: Trace, end: int) -> None:
         self.trace = trace
         self.end = end
-        begin = max(trace.position_before(trace[end - 1].at_ms), end - MAX_EVENTS)
+        at_ms = trace[end - 1].at_ms
+        begin = end - 1
+        while begin > max(end - MAX_EVENTS, 0) and trace[begin - 1].at_ms == at_ms:
+            begin -= 1
         self._begin = begin
         actions = {
             position: event.action
@@ -109,7 +112,7 @@ class Moment:
         """Each server's last transition of Figure 4 at this time, whichever action it follows."""
         changes: dict[ServerId, RoleChanged] = {}
         for position, event in enumerate(self.trace[self._begin : self.end], self._begin):
-            if isinstance(event, Crashed | Halted):  # The server no longer has that role.
+            if type(event) in (Crashed, Halted):  # The server no longer has that role.
                 changes.pop(event.server, None)
             elif type(event) is RoleChanged:
                 old_role = self.trace.view_after(position).servers[event.server].role

@@ -67,24 +67,22 @@ def _follower_commit_text(commit: Committed, application: str, context: EventCon
     name = step.server
     request = step.message
     entries = _indexes_text(commit.indexes)
-    ending = f", and {application}" if application else ""
+    own_commit = f"{name} commits {entries}" + (f" and {application}" if application else "")
     source = ""
     if isinstance(request, AppendEntries):
         source = f" from {request.leader_id}"
         limit = min(request.leader_commit, request.prev_log_index + len(request.entries))
         if commit.refusal or commit.indexes[-1] > limit:
-            return (
-                f"{name} commits {entries}{ending}, "
-                f"although {request.leader_id}'s AppendEntries does not allow that"
-            )
+            return f"{own_commit}, although {request.leader_id}'s AppendEntries does not allow that"
     elif not context.before.uses("answer_append_entries"):
-        return f"{name} commits {entries}{ending}"
+        return own_commit
     predicate = f"learns{source}"
     for event in step.events:
         if isinstance(event, events.EntriesAppended) and event.entries and source:
             indexes = range(event.first_index, event.first_index + len(event.entries))
             predicate = f"appends {_indexes_text(indexes)}{source}, and learns"
     verb = "is" if len(commit.indexes) == 1 else "are"
+    ending = f", and {application}" if application else ""
     return f"{name} {predicate} that {entries} {verb} committed{ending}"
 
 
@@ -244,13 +242,12 @@ def _hint_text(refusal: AppendEntriesReply, leader: ServerView, next_index: Inde
 
 
 def appended(event: events.EntriesAppended, context: EventContext) -> Narration | None:
-    append = append_at(context.moment.trace, context.position)
-    if append is None:
-        return None
     name = event.server
-    server = context.server(name)
     entries = event.entries
-    last_index = max(append.entries)
+    if not entries:  # a custom rule may replace the end of a log with nothing
+        return None
+    server = context.server(name)
+    last_index = event.first_index + len(entries) - 1
     description = entries_text(event.first_index, last_index)
     if server.role is Role.LEADER:
         if len(entries) == 1:
@@ -258,6 +255,8 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration 
         if len(server.configuration.members) > 1 and not server.node:
             description += f", and starts to copy {_pronoun(entries)} to the others"
         return Narration(f"{name} appends {description}. §5.3", (name,), entry=last_index)
+    append = append_at(context.moment.trace, context.position)
+    assert append
     if len(entries) == 1:
         description += f" ({_command(entries[0])})"
     if append.unsent:

@@ -29,13 +29,14 @@ from raftcore.facts.reach import (
     reachable_voters,
     true_followers,
 )
-from raftcore.facts.tallies import Tally, seeks_pre_votes, tally, votes
+from raftcore.facts.tallies import Tally, commits_as_raft, seeks_pre_votes, tally, votes
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.quorums import tally_text
 
+ELECTION_RULES = ("start_election", "answer_request_vote", "handle_request_vote_reply")
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
 ALL_FOLLOW_TEXTS = {
     0: "it is the only voter",
@@ -68,15 +69,12 @@ def cluster_status(view: ClusterView) -> ClusterStatus:
         return ClusterStatus(" ".join(claims) or "No leader now.", unclear=not leaders)
     no_quorum_reason = why_no_quorum(view)
     if not leaders and no_quorum_reason:
-        text = f"No leader {_is_possible_text(view)}: {no_quorum_reason}."
+        text = _no_quorum_text(view, "No leader", no_quorum_reason)
         return ClusterStatus(text, "alarm", unclear=True)
     if not leaders:
         return ClusterStatus(f"No leader now. {election_text(view)}".rstrip(), unclear=True)
     able_leaders = [leader for leader in leaders if can_commit(view, leader)]
-    if len(leaders) > 1:
-        text = rivals_text(view, leaders, able_leaders)
-    else:
-        text = leader_text(view, leaders[0])
+    text = rivals_text(view, leaders) if len(leaders) > 1 else leader_text(view, leaders[0])
     is_transfer = leaders[0].transfer is not None
     tone: Tone = "calm"
     if no_quorum_reason:
@@ -104,7 +102,7 @@ def chances(view: ClusterView) -> dict[ServerId, bool]:
 
 
 def why_no_quorum(view: ClusterView) -> str:
-    """Why no server reaches a quorum, as a clause; "" if one does."""
+    """Why no server reaches a quorum, as a clause; "" if one does, or if that is unknown."""
     configuration = view.configuration
     running_voters = [name for name in configuration.all_voters if is_running(view.servers[name])]
     if not configuration.all_voters:
@@ -122,12 +120,25 @@ def why_no_quorum(view: ClusterView) -> str:
         for name in running_voters
     ):
         return f"{faulty_links_text(view)} leave no connected majority"
-    return "no server can get the votes of a majority"
+    return "no server can get the votes of a majority" if view.uses(*ELECTION_RULES) else ""
 
 
-def _is_possible_text(view: ClusterView) -> str:
-    """The predicate after "No leader". Over slow or lossy links, one may still be elected."""
-    return "can commit in time" if has_poor_links(view, view.servers.values()) else "is possible"
+def _no_quorum_text(view: ClusterView, subject: str, reason: str) -> str:
+    """A sentence on what follows if no server reaches a quorum. `subject` is such as "No leader"."""
+    if not view.uses(*ELECTION_RULES):  # a wrong rule may elect one all the same
+        return f"{subject} now, and {reason}."
+    if has_poor_links(view, view.servers.values()):  # one may still be elected
+        return f"{subject} can commit in time: {reason}."
+    return f"{subject} is possible: {reason}."
+
+
+def _ability_text(view: ClusterView, leader: ServerView) -> str:
+    """Whether a leader can commit. Under a custom commit rule, only its majority is known."""
+    is_known = bool(leader.node) or commits_as_raft(view, leader)
+    if can_commit(view, leader):
+        return "can commit" if is_known else "reaches a majority"
+    ability = "can't commit" if is_known else "has no majority"
+    return f"{ability}{in_time_suffix(view, [leader])}"
 
 
 def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
@@ -138,25 +149,16 @@ def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
 # ---- leaders
 
 
-def rivals_text(
-    view: ClusterView, leaders: list[ServerView], able_leaders: list[ServerView]
-) -> str:
+def rivals_text(view: ClusterView, leaders: list[ServerView]) -> str:
     """A sentence that lists several leaders, the latest first, and says which can commit."""
     count = COUNT_WORDS.get(len(leaders), "Many")
-    if len({leader.current_term for leader in leaders}) < len(leaders):
-        # Leaders of one term compete for the same followers, so reaching a quorum proves nothing.
-        leaders_text = ", ".join(f"{leader.id} (term {leader.current_term})" for leader in leaders)
-        return f"{count} servers believe they lead: {leaders_text}."
+    # Leaders of one term compete for the same followers, so reaching a quorum proves nothing.
+    have_own_terms = len({leader.current_term for leader in leaders}) == len(leaders)
     clauses = []
     for leader in leaders:
-        ability = (
-            "can commit"
-            if leader in able_leaders
-            else f"can't commit{in_time_suffix(view, [leader])}"
-        )
-        clauses.append(f"{leader.id} (term {leader.current_term}) {ability}")
-    leaders_text = ", ".join(clauses)
-    return f"{count} servers believe they lead: {leaders_text}."
+        name = f"{leader.id} (term {leader.current_term})"
+        clauses.append(f"{name} {_ability_text(view, leader)}" if have_own_terms else name)
+    return f"{count} servers believe they lead: {', '.join(clauses)}."
 
 
 def leader_text(view: ClusterView, leader: ServerView) -> str:
@@ -172,7 +174,7 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if leader.paused:
         no_quorum_reason = why_no_quorum(view)
         if no_quorum_reason:
-            successor_text = f"No other leader {_is_possible_text(view)}: {no_quorum_reason}."
+            successor_text = _no_quorum_text(view, "No other leader", no_quorum_reason)
         else:
             successor_text = election_text(view)
         return f"{opening}, but is paused. {successor_text}".rstrip()
@@ -221,10 +223,7 @@ def _joint_voters_text(count: Tally) -> str:
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:
     """A sentence on why a leader can't commit, and on who may replace it."""
-    opening = (
-        f"{leader.id} leads term {leader.current_term}, "
-        f"but can't commit{in_time_suffix(view, [leader])}"
-    )
+    opening = f"{leader.id} leads term {leader.current_term}, but {_ability_text(view, leader)}"
     obstacles = majority_obstacles(view, leader)
     if not obstacles:
         voters = reachable_voters(view, leader, leader.configuration)

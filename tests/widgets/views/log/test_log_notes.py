@@ -192,8 +192,8 @@ def test_a_leader_is_said_not_to_have_heard_only_while_replies_are_missing():
     assert not any(note.endswith("of 3") for note in line.short_notes)
 
     leader = view.latest_leader
-    progress = {name: replace(it, match_index=4) for name, it in leader.progress.items()}
-    servers = {**view.servers, leader.id: replace(leader, progress=progress)}
+    confirmed = dict.fromkeys(leader.progress, 4)
+    servers = {**view.servers, leader.id: replace(leader, confirmed=confirmed)}
     assert "heard" not in log_lines(replace(view, servers=servers), [4])[0].note
 
 

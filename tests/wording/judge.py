@@ -1,0 +1,95 @@
+"""Judges all that the lab says about runs, and keeps the findings."""
+
+import re
+from collections import Counter
+from random import Random
+from typing import NamedTuple
+
+from raftcore.trace.trace import Trace
+from wording import moment_claims, said, state_claims, story_claims
+from wording.account import Account
+from wording.claims import Claims, sentence_at
+from wording.runs import random_run, rules_of
+from wording.said import Said
+from wording.scene import Scene
+
+ALL_KINDS = {
+    kind.name
+    for module in (moment_claims, state_claims, story_claims)
+    for kind in module.claim.kinds
+}
+
+
+class FalseClaim(NamedTuple):
+    run: str
+    at_ms: float
+    speaker: str
+    kind: str
+    sentence: str
+    why: str
+
+    def __str__(self) -> str:
+        return f"{self.run}, {self.at_ms:.1f} ms, {self.speaker}: “{self.sentence}” But {self.why}."
+
+
+class Findings:
+    """The verdicts on the texts of some runs.
+
+    Attributes:
+        met: How often each kind of claim was checked.
+        unread: By its form, an example of each sentence whose reasoning no claim covers.
+    """
+
+    def __init__(self) -> None:
+        self.false: list[FalseClaim] = []
+        self.met: Counter[str] = Counter()
+        self.unread: dict[str, str] = {}
+
+    def add_random_run(self, seed: int) -> None:
+        self.add(random_run(seed).trace, f"seed {seed} ({rules_of(seed)[0]})", seed)
+
+    def add(self, trace: Trace, run: str, seed: int = 0) -> None:
+        account = Account(trace, trace.view_after(0).config)
+        random = Random(seed)
+        self.add_narration(trace, run, account)
+        for text in said.about_states(trace, random):
+            scene = Scene(account, text.position, text.position, text.subject, text.index)
+            self._judge(state_claims.claim, scene, text, run)
+        telling = story_claims.Telling(account)
+        for text in said.story(trace, has_details=random.random() < 0.7):
+            telling.begin_passage(text.text, text.position)
+            self._judge(story_claims.claim, telling, text, run)
+
+    def add_narration(self, trace: Trace, run: str, account: Account | None = None) -> None:
+        account = account or Account(trace, trace.view_after(0).config)
+        for text in said.about_moments(trace):
+            self._judge(
+                moment_claims.claim, Scene(account, *account.moment(text.position)), text, run
+            )
+
+    def _judge(
+        self, claims: Claims, scene: Scene | story_claims.Telling, text: Said, run: str
+    ) -> None:
+        for claim in claims.within(text.text):
+            self.met[claim.kind.name] += 1
+            if why := claim.why_false(scene):
+                at_ms = scene.account.times[text.position]
+                sentence = sentence_at(text.text, *claim.match.span())
+                self.false.append(
+                    FalseClaim(run, at_ms, text.speaker, claim.kind.name, sentence, why)
+                )
+                return  # The claims that follow may build on this one.
+        for sentence in claims.unread_reasoning(text.text):
+            form = re.sub(r"S\d+(?:(?:, | and )S\d+)*|\d+", "#", sentence)
+            self.unread.setdefault(form, f"{run}, {text.speaker}: {sentence}")
+
+    def report(self, examples: int = 2) -> str:
+        """For each kind of false claim: in how many runs it is made, and examples."""
+        by_kind: dict[str, dict[str, FalseClaim]] = {}
+        for claim in self.false:
+            by_kind.setdefault(claim.kind, {}).setdefault(claim.run, claim)
+        lines = []
+        for kind, by_run in sorted(by_kind.items()):
+            lines.append(f"{kind} is false in {len(by_run)} runs:")
+            lines += [f"  {claim}" for claim in list(by_run.values())[:examples]]
+        return "\n".join(lines)

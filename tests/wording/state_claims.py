@@ -1,0 +1,451 @@
+"""Claims about a state: those of Why?, the status sentence, the band and the ring."""
+
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply
+from wording import fault_claims
+from wording.account import Arrived, Flight, Server, confirmed_index
+from wording.claims import Claims, listed, need
+from wording.scene import Scene, need_all, need_majority_sizes, terms
+
+claim = Claims(fault_claims.claim)
+
+Shares = list[tuple[int, int]]
+
+# ---- leaders
+
+
+@claim(r"<S>(?: leads| has won|, the leader of| has just become leader of| \()\s?term <N>")
+def leads(scene: Scene, name: str, term: int) -> None:
+    scene.in_role(name, "leader", term)
+
+
+@claim("<S> still believes that it leads")
+def believes_that_it_leads(scene: Scene, name: str) -> None:
+    scene.in_role(name, "leader")
+
+
+@claim("No leader now")
+def nobody_leads(scene: Scene) -> None:
+    leaders = [it.name for it in scene.servers.values() if it.role == "leader"]
+    need(not leaders, f"leaders: {listed(leaders)}")
+
+
+def _followers(scene: Scene) -> set[str]:
+    """The leader, and the servers that have had a message from it in its term, and are still in it."""
+    leader = scene.me
+    followers = {leader.name}
+    for server in scene.servers.values():
+        flights = scene.account.flights(leader.name, server.name)
+        has_heard = any(
+            it.delivered <= scene.end and hasattr(it.message, "leader_id") for it in flights
+        )
+        if server.up and server.term == leader.term and has_heard:
+            followers.add(server.name)
+    return followers
+
+
+@claim("a majority follows it")
+def a_majority_follows(scene: Scene) -> None:
+    need(scene.me.is_majority(_followers(scene)), f"followers: {listed(_followers(scene))}")
+
+
+@claim(r"(?:all \d+ |both |the )other servers? follows? it(?<!of the . other servers follow it)")
+def all_follow(scene: Scene) -> None:
+    need_all(scene.me.voters, _followers(scene) & scene.reached_by(scene.subject), "followers")
+
+
+@claim("<N> of the <N> other servers follows? it")
+def some_follow(scene: Scene, some: int, total: int) -> None:
+    others = scene.me.voters - {scene.subject}
+    followers = _followers(scene) & others
+    need(some <= len(followers) and total == len(others), f"followers: {listed(followers)}")
+
+
+@claim("<SS> <is> in a later term(?! than)")
+def are_in_a_later_term(scene: Scene, servers: set[str]) -> None:
+    later = [it.name for it in scene.servers.values() if it.term > scene.me.term]
+    need_all(servers, later, "in a later term")
+
+
+# ---- elections
+
+
+def _votes(scene: Scene) -> Arrived:
+    if scene.asks_for_pre_votes:
+        return scene.account.pre_votes(scene.subject, scene.end)
+    return scene.account.votes(scene.subject, scene.me.term, scene.end)
+
+
+def _replies(scene: Scene, voter: str) -> list[Flight]:
+    """What the voter has answered to the candidate's current request."""
+    if scene.asks_for_pre_votes:
+        replies = scene.account.pre_vote_replies(scene.subject, scene.end)
+    else:
+        replies = scene.account.vote_replies(scene.subject, scene.me.term)
+    return [it for it in replies if it.source == voter and it.sent <= scene.end]
+
+
+@claim("<S> is a candidate in term <N>")
+def is_a_candidate(scene: Scene, name: str, term: int) -> None:
+    scene.in_role(name, "candidate", term)
+
+
+@claim("<SS> are competing for votes in term <N>")
+def compete(scene: Scene, servers: set[str], term: int) -> None:
+    for name in servers:
+        scene.in_role(name, "candidate", term)
+
+
+@claim("<S> is asking for pre-votes")
+def asks_for_pre_votes(scene: Scene, name: str) -> None:
+    scene.about(name)
+    scene.asks_for_pre_votes = True
+
+
+@claim(r"(?:<S>|\d,) has <COUNTS>(?: (?:pre-)?votes?\b| and needs)")
+def has_votes(scene: Scene, name: str | None, counts: list[int]) -> None:
+    candidate = scene.about(name or scene.subject)
+    votes = _votes(scene)
+    need(votes.allows_counts(candidate, counts), f"arrived: {listed(votes.delivered)}")
+
+
+@claim("with <N> of the <N> votes? it needs")
+def has_some_of_its_votes(scene: Scene, count: int, needed: int) -> None:
+    has_votes(scene, None, [count])
+    need_majority_sizes(scene.me, [(needed, len(scene.me.voters))])
+
+
+@claim("(?:and|a leader) needs <OF>", "once it knows that <OF>", "Raft requires that <OF>")
+def needs_a_majority(scene: Scene, said: Shares) -> None:
+    need_majority_sizes(scene.me, said)
+
+
+@claim(r"(?:<S> has|with) the (pre-)?votes of a majority")
+def has_a_majority_of_votes(scene: Scene, name: str | None, pre_vote: str | None) -> None:
+    candidate = scene.about(name or scene.subject)
+    scene.asks_for_pre_votes = bool(pre_vote)
+    votes = _votes(scene).delivered
+    need(candidate.is_majority(votes), f"arrived: {listed(votes)}")
+
+
+def _missing(server: Server, names: set[str]) -> list[int]:
+    return [max(0, total // 2 + 1 - some) for some, total in server.shares(names)]
+
+
+def _need_missing(server: Server, arrived: Arrived, said: list[int]) -> None:
+    least, most = _missing(server, arrived.delivered), _missing(server, arrived.handled)
+    fits = len(said) == len(least) and all(
+        low <= count <= high for low, count, high in zip(least, said, most, strict=True)
+    )
+    need(fits, f"arrived: {listed(arrived.delivered)}; voters: {server.groups}")
+
+
+@claim("needs <COUNTS> more (?:pre-)?votes?")
+def needs_more_votes(scene: Scene, counts: list[int]) -> None:
+    _need_missing(scene.me, _votes(scene), counts)
+
+
+@claim("the vote of <S> is (held|flying|refused|none)")
+def ring_vote(scene: Scene, voter: str, status: str) -> None:
+    replies = _replies(scene, voter)
+    grants = [it for it in replies if it.message.vote_granted]
+    votes = _votes(scene)
+    holds = {
+        "held": voter in votes.delivered,
+        "flying": voter not in votes.handled
+        and any(min(it.handled, it.dropped) > scene.end for it in grants),
+        "refused": len(grants) < len(replies) or _is_syncing_an_answer(scene, voter),
+        "none": voter not in votes.handled,
+    }
+    answers = [it.message.vote_granted for it in replies]
+    need(holds[status], f"{voter} has answered {answers}; arrived: {listed(votes.delivered)}")
+
+
+def _is_syncing_an_answer(scene: Scene, voter: str) -> bool:
+    """Whether the voter may have decided, and its reply waits for its disk or was lost in a crash."""
+    server = scene.servers[voter]
+    return server.is_syncing or not server.runs or server.since > scene.me.since
+
+
+@claim(r"(?:: |; |, |, and )<SS> refused(?! \()([^,.;]*(?:, with a more up-to-date log)?)")
+def refused_their_votes(scene: Scene, voters: set[str], why: str) -> None:
+    for voter in voters:
+        refusals = [it for it in _replies(scene, voter) if not it.message.vote_granted]
+        need(refusals, f"{voter} has not refused this request")
+        reasons = {it.message.reason and it.message.reason.value for it in refusals}
+        if "without reporting why" in why:
+            need(reasons & {None, "unknown"}, f"{voter} has reported {reasons}")
+        for words, holds in REFUSAL_CAUSES.items():
+            if words in why:
+                states = [scene.account.servers[it.sent][voter] for it in refusals]
+                is_true = any(holds(scene, state) for state in states)
+                need(is_true, f"when {voter} refused, it had {terms(states[-1])}; {reasons}")
+
+
+REFUSAL_CAUSES = {
+    "later term": lambda scene, voter: voter.term > scene.me.term,
+    "up-to-date log": lambda scene, voter: voter.log_end > scene.me.log_end,
+    "earlier vote": lambda scene, voter: any(
+        scene.has_voted(voter.name, other, voter.term)
+        for other in scene.servers.keys() - {scene.subject}
+    ),
+}
+
+
+@claim("<SS> <has> not answered yet")
+def have_not_answered(scene: Scene, voters: set[str]) -> None:
+    for voter in voters:
+        has_answered = any(it.handled <= scene.end for it in _replies(scene, voter))
+        need(not has_answered or scene.me.is_syncing, f"the answer of {voter} has arrived")
+
+
+@claim("<SS> voted for <S>")
+def voted_for_another(scene: Scene, voters: set[str], candidate: str) -> None:
+    for voter in voters:
+        need(scene.has_voted(voter, candidate, scene.me.term), f"{voter} has not")
+
+
+@claim("<SS> can't, since <SS> <has> a more up-to-date log")
+def cannot_win_for_their_logs(scene: Scene, losers: set[str], ahead: set[str]) -> None:
+    for loser in map(scene.servers.__getitem__, losers):
+        true = {it.name for it in scene.servers.values() if it.log_end > loser.log_end}
+        need_all(ahead, true, f"ahead of {loser.name}")
+        left = _reached_in_time(scene, loser.name) - ahead
+        need(not loser.is_majority(left), f"{listed(left)} could still elect {loser.name}")
+
+
+def _reached_in_time(scene: Scene, name: str) -> set[str]:
+    """The servers whose links with this one are as good as any."""
+    healthy = scene.account.configs[scene.end].healthy_link
+    return {
+        other
+        for other in scene.reached_by(name)
+        if scene.link(name, other) == healthy == scene.link(other, name)
+    }
+
+
+@claim("<SS> can't reach a majority")
+def reach_no_majority(scene: Scene, servers: set[str]) -> None:
+    for name in servers:
+        reached = _reached_in_time(scene, name)
+        need(not scene.servers[name].is_majority(reached), f"{name} reaches {listed(reached)}")
+
+
+@claim("<SS> can win")
+def can_win(scene: Scene, servers: set[str]) -> None:
+    for name in servers:
+        server = scene.servers[name]
+        voters = {
+            it for it in scene.reached_by(name) if scene.servers[it].log_end <= server.log_end
+        }
+        need(server.runs and server.is_majority(voters), f"{listed(voters)} would vote for {name}")
+
+
+@claim("heartbeats still arrive, so no follower starts an election")
+def heartbeats_prevent_elections(scene: Scene) -> None:
+    running = [it for it in scene.servers.values() if it.runs]
+    reaches_all = any(
+        all(scene.link(leader.name, it.name).up for it in running if it.name in leader.voters)
+        for leader in running
+        if leader.role == "leader"
+    )
+    need(reaches_all, "no leader can send to all running voters")
+
+
+@claim("Votes may take <N> ms to arrive, but the shortest election timeout is <N> ms, so ")
+def votes_may_come_too_late(scene: Scene, vote_ms: int, timeout_ms: int) -> None:
+    shortest_ms = scene.account.configs[scene.end].election_timeout_ms[0]
+    need(vote_ms >= timeout_ms == round(shortest_ms), f"the timeout is {shortest_ms} ms")
+
+
+# ---- entries
+
+
+def _commits(scene: Scene, index: int) -> list[tuple[int, Server]]:
+    """Each position so far at which a server's commitIndex came to cover this index."""
+    account = scene.account
+    return [
+        (at, account.servers[at][name])
+        for name in scene.servers
+        for at, event in account.events(ev.Committed, name)
+        if at <= scene.end and event.index >= index
+    ]
+
+
+@claim("Entry <N> is committed, and <S> knows it")
+def knows_of_the_commit(scene: Scene, index: int, name: str) -> None:
+    need(scene.servers[name].commit >= index, f"its commitIndex is {scene.servers[name].commit}")
+
+
+@claim("Entry <N> is committed, but no running server knows it")
+def was_committed(scene: Scene, index: int) -> None:
+    need(_commits(scene, index), "no server has ever committed it")
+    knowing = [it.name for it in scene.servers.values() if it.runs and it.commit >= index]
+    need(not knowing, f"it is known to {listed(knowing)}")
+
+
+@claim(r"(knows whether [^.]*)?commitIndex (?:does not survive|was lost in) a crash")
+def a_crash_lost_a_commit_index(scene: Scene, is_open: str | None) -> None:
+    """It takes the crash of a server that had committed the entry, or that might have."""
+    account = scene.account
+    stopped = [
+        account.servers[at - 1][name]
+        for name in scene.servers
+        for at in account.stops(name)
+        if at <= scene.end
+    ]
+    need(stopped, "no server has crashed")
+    reached = [len(it.log) if is_open else it.commit for it in stopped]
+    need(max(reached) >= scene.index, "no server that crashed had committed it")
+
+
+@claim("<S> lost its commitIndex when it stopped")
+def lost_its_commit_index(scene: Scene, name: str) -> None:
+    stops = [at for at in scene.account.stops(name) if at <= scene.end]
+    had = [scene.account.servers[at - 1][name].commit for at in stops]
+    need(max(had, default=0) >= scene.index, f"when it stopped, its commitIndex was {had}")
+
+
+@claim("Index <N> is already committed with an entry of term <N>, so <S> must delete")
+def another_entry_is_committed(scene: Scene, index: int, term: int, name: str) -> None:
+    committed = {it.entry(index) for it in scene.servers.values() if it.commit >= index}
+    others = committed - {None, scene.servers[name].entry(index)}
+    need(any(entry.term == term for entry in others), "no such other entry is committed")
+
+
+@claim(
+    "<S> (?:commits|has not committed|can't commit) entry <N>",
+    "<S> still believes that it leads, but (?:can't commit|has not committed) [^.:;]*?entry <N>",
+)
+def has_not_committed(scene: Scene, name: str, index: int) -> None:
+    leader = scene.about(name, index)
+    need(leader.commit < index <= len(leader.log), f"its commitIndex is {leader.commit}")
+
+
+@claim("together with entry <N>", "in its log at index <N>", "It has inherited entry <N>")
+def is_about_another_entry(scene: Scene, index: int) -> None:
+    need(scene.about(scene.subject, index).entry(index), "it has no such entry")
+
+
+@claim("It has none yet, so entry <N> waits")
+def has_no_entry_of_its_term(scene: Scene, index: int) -> None:
+    leader = scene.me
+    need(leader.log_end[0] < leader.term and leader.commit < index, f"it has {terms(leader)}")
+
+
+@claim("<S> has received (?:the|an earlier) request")
+def has_received_a_request(scene: Scene, name: str) -> None:
+    scene.about(name)
+    requests = [it for it in scene.account.flights(None, name) if it.source.startswith("C")]
+    need(any(it.delivered <= scene.end for it in requests), "no request has reached it")
+
+
+def _confirmations(scene: Scene, index: int = 0) -> Arrived:
+    return scene.account.confirmations(scene.me, index or scene.index, scene.end)
+
+
+@claim("confirmations? from <TO>")
+def has_confirmations(scene: Scene, voters: set[str]) -> None:
+    arrived = _confirmations(scene)
+    need(arrived.allows(voters, scene.me.voters), f"confirmed: {listed(arrived.delivered)}")
+
+
+@claim("<S> has just learned that a majority has stored entry <N>")
+def a_majority_has_confirmed(scene: Scene, name: str, index: int) -> None:
+    leader = scene.about(name, index)
+    confirmed = _confirmations(scene).delivered
+    need(leader.is_majority(confirmed), f"confirmed: {listed(confirmed)}")
+
+
+@claim("needs <COUNTS> more confirmations?")
+def needs_more_confirmations(scene: Scene, counts: list[int]) -> None:
+    _need_missing(scene.me, _confirmations(scene), counts)
+
+
+@claim("needs (?:<N> more of the old)?(?: and )?(?:<N> more of the new)? voters")
+def needs_more_of_two_groups(scene: Scene, old: int | None, new: int | None) -> None:
+    _need_missing(scene.me, _confirmations(scene), [old or 0, new or 0])
+
+
+@claim(r"<SS> <has> (not )?(stored|synced|received) (?:it|entry <N>)")
+def have_an_entry(
+    scene: Scene, servers: set[str], negation: str | None, verb: str, index: int | None
+) -> None:
+    holders = scene.holders(scene.me, index or scene.index, stored=verb != "received")
+    if negation:
+        # A paused server learns of its own sync only when it resumes.
+        running = {name for name in servers if not scene.servers[name].paused}
+        need(not running & holders, f"{verb}: {listed(holders)}")
+    else:
+        need_all(servers, holders, verb)
+
+
+@claim("only <SS> <has> stored it", "so far <SS> <has> done so")
+def only_these_have_stored(scene: Scene, servers: set[str]) -> None:
+    holders = scene.holders(scene.me, scene.index, stored=True) & scene.me.voters
+    need(servers == holders, f"stored: {listed(holders)}")
+
+
+@claim("A majority has stored it")
+def a_majority_has_stored(scene: Scene) -> None:
+    holders = scene.holders(scene.me, scene.index, stored=True)
+    need(scene.me.is_majority(holders), f"stored: {listed(holders)}")
+
+
+@claim("<SS> <has> not stored [^,;.]*, since message <N> is held")
+def a_held_message_has_the_entry(scene: Scene, servers: set[str], number: int) -> None:
+    sends = scene.account.events(ev.MessageSent)
+    sent = next(event for _, event in sends if event.id == number)
+    message = sent.message
+    need(servers == {sent.target} and isinstance(message, AppendEntries), f"that is {sent}")
+    offset = scene.index - message.prev_log_index
+    need(0 < offset <= len(message.entries), "the message does not have the entry")
+
+
+@claim("<SS> <has> refused an AppendEntries")
+def a_refusal_holds_it_up(scene: Scene, servers: set[str]) -> None:
+    for name in servers:
+        flights = scene.account.flights(name, scene.subject, AppendEntriesReply)
+        replies = [it.message for it in flights if it.sent <= scene.end]
+        if scene.servers[name].is_syncing:  # Its latest reply has not left yet.
+            continue
+        need(any(not it.success for it in replies), f"{name} has refused nothing")
+        need(not replies[-1].success, f"{name} has since confirmed {confirmed_index(replies[-1])}")
+
+
+@claim("<S> leads term \\d+, and lacks <S>'s entry <N>")
+def the_leader_lacks_it(scene: Scene, leader: str, holder: str, index: int) -> None:
+    need(leader not in scene.holders(scene.servers[holder], index), "it has that entry")
+
+
+@claim("<ENTRIES> of <S>: committed")
+def band_says_committed(scene: Scene, span: range, _: str) -> None:
+    has_snapshot = any(it.commit >= span[-1] for it in scene.servers.values())
+    need(has_snapshot or _commits(scene, span[-1]), "no server has ever committed it")
+
+
+@claim("<ENTRIES> of <S>: (?=needs|confirmed)")
+def band_is_about(scene: Scene, span: range, leader: str) -> None:
+    scene.in_role(leader, "leader")
+    scene.index = span[0]
+
+
+@claim(": confirmed, not yet committed")
+def band_says_confirmed(scene: Scene) -> None:
+    a_majority_has_confirmed(scene, scene.subject, scene.index)
+
+
+# ---- clients
+
+
+@claim(r"<A> was refused by <S> \((.*?)\)")
+def a_client_was_refused(scene: Scene, client: str, name: str, reason: str) -> None:
+    replies = scene.account.flights(name, client, ClientReply)
+    reasons = {it.message.reason for it in replies if it.delivered <= scene.end}
+    need(reason in reasons, f"it was told {reasons}")
+
+
+@claim("until it has committed an entry from its own term <N>, since")
+def has_no_commit_in_its_term(scene: Scene, term: int) -> None:
+    leader = scene.me
+    need(leader.term_at(leader.commit) < term == leader.term, f"commitIndex is {leader.commit}")

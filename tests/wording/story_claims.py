@@ -1,0 +1,549 @@
+"""Claims of a told run, and that it tells events in the order in which they happened."""
+
+import re
+from collections.abc import Callable, Iterable
+from math import inf
+from typing import Any
+
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
+from wording.account import Account, Flight, Server
+from wording.claims import Claims, indexes, listed, names, need, numbers
+from wording.scene import Scene, need_all, terms
+
+claim = Claims()
+
+Shares = list[tuple[int, int]]
+
+
+class Telling:
+    """A story as far as it has been read.
+
+    Attributes:
+        end: The position that is shown with the current passage. Nothing later may be told in it.
+        now: The latest position at which something in an earlier passage began.
+        is_aside: Whether the passage begins with "Meanwhile", and so may go back in time.
+        at: The position of the last thing that was told.
+        subject: The server that the story is about.
+        indexes: The entries that the story is about, which is what "it" and "them" mean.
+        term: The term of the last election that was told.
+    """
+
+    def __init__(self, account: Account) -> None:
+        self.account = account
+        self.end = 0
+        self.now = 0
+        self.is_aside = False
+        self.at = 0
+        self.subject = ""
+        self.indexes = range(0)
+        self.term = 0
+        self.told_commit = 0
+        self.told_messages: set[tuple[str, float]] = set()
+        """The receiver and the time of each message that has had a sentence."""
+        self._latest_start = 0
+
+    def begin_passage(self, text: str, end: int) -> None:
+        self.end = end
+        self.now = self._latest_start
+        self.is_aside = text.startswith("Meanwhile")
+
+    @property
+    def servers(self) -> dict[str, Server]:
+        return self.account.servers[self.at]
+
+    @property
+    def scene(self) -> Scene:
+        return Scene(self.account, *self.account.moment(self.at))
+
+    def tell(self, parts: dict[str, list[Any]], *, is_remark: bool = False) -> dict[str, int]:
+        """Place the parts of a statement, each at one of the positions at which it happened.
+
+        Statements may overlap, but none may be over before an earlier one has begun. A
+        remark on what has been told does not move the story on.
+        """
+        times = self.account.times
+        placed = {}
+        for what, positions in parts.items():
+            need(positions, f"this never happens: {what}")
+            shown = sorted(at for at in positions if at <= self.end)
+            need(shown, f"{what}: that is later, at {times[min(positions)]:.0f} ms")
+            placed[what] = next((at for at in shown if times[at] >= times[self.now]), shown[-1])
+        self.at = max(placed.values())
+        is_in_order = times[self.at] >= times[self.now] or self.is_aside
+        why = f"that was at {times[self.at]:.1f} ms, but the story is at {times[self.now]:.1f} ms"
+        need(is_in_order, why)
+        if not is_remark:
+            self._latest_start = max(self._latest_start, min(placed.values()))
+        return placed
+
+    def positions(
+        self, kind: type, name: str, fits: Callable[[Server, Server], object]
+    ) -> list[int]:
+        """The positions of the server's events of this kind, if it fits before and after them."""
+        states = self.account.servers
+        return [
+            at
+            for at, _ in self.account.events(kind, name)
+            if fits(states[at - 1].get(name, Server(name)), states[at][name])
+        ]
+
+    def tell_events(self, kind: type, servers: Iterable[str]) -> None:
+        events = self.account.events
+        self.tell({f"{kind.__name__} {it}": [at for at, _ in events(kind, it)] for it in servers})
+
+    def entries(self, text: str) -> range:
+        """The entries that a text such as "entries 2–3" or "them" means."""
+        if numbers(text):
+            self.indexes = indexes(text)
+        return self.indexes
+
+    def followers(self, text: str) -> set[str]:
+        if text == "all others":
+            return self.account.servers[self.end].keys() - {self.subject}
+        return names(text)
+
+
+THEM = r"(it|them|entr(?:y|ies) [\d,]*\d(?:–[\d,]*\d)?)"
+WHOM = r"(all others|S\d+(?:(?:, S\d+)* and S\d+)?)"
+
+# ---- faults
+
+
+@claim("<SS> crash(?:es)?\\b", "[Tt]he process of <SS> is killed")
+def crash(story: Telling, servers: set[str]) -> None:
+    story.tell_events(ev.Crashed, servers)
+
+
+@claim("<SS> <is> restarted", "<SS> crashes and restarts")
+def restart(story: Telling, servers: set[str]) -> None:
+    # A server that can't read its disk halts instead.
+    account = story.account
+    starts = {
+        f"{name} restarts": [
+            at for kind in (ev.Restarted, ev.Halted) for at, _ in account.events(kind, name)
+        ]
+        for name in servers
+    }
+    story.tell(starts)
+
+
+@claim("<SS> <is> paused\\.")
+def pause(story: Telling, servers: set[str]) -> None:
+    story.tell_events(ev.Paused, servers)
+
+
+@claim("<SS> resumes?\\b")
+def resume(story: Telling, servers: set[str]) -> None:
+    story.tell_events(ev.Resumed, servers)
+
+
+def _link_changes(story: Telling, fits: Callable[[Scene], bool]) -> list[int]:
+    """The positions of the actions after which the links fit."""
+    account = story.account
+    actions = [at for at, _ in account.events(ev.Acted)]
+    positions = []
+    for at, next_at in zip(actions, [*actions[1:], inf], strict=True):
+        end = min(next_at - 1, account.moment(at)[1])
+        if account.links[end] is not account.links[at] and fits(Scene(account, end, end)):
+            positions.append(at)
+    return positions
+
+
+def _actions(story: Telling, *kinds: str) -> list[int]:
+    return [at for at, it in story.account.events(ev.Acted) if type(it.action).__name__ in kinds]
+
+
+@claim("[Aa]ll links work again")
+def heal(story: Telling) -> None:
+    def is_healed(scene: Scene) -> bool:
+        return all(link.up for link in scene.account.links[scene.end].values())
+
+    story.tell({"a heal": _actions(story, "Heal") + _link_changes(story, is_healed)})
+
+
+@claim("<S>(?: \\(which is down\\))? is cut off from all other servers")
+def isolate(story: Telling, name: str) -> None:
+    acted = story.account.events(ev.Acted)
+    actions = [at for at, it in acted if getattr(it.action, "server", None) == name]
+    isolations = set(actions) & set(_actions(story, "Isolate"))
+    story.tell({f"{name} is cut off": [*isolations, *_cuts_off(story, {name})]})
+
+
+@claim("cuts off ((?:S\\d+(?: \\(which is down\\))?(?:, | and )?)+)")
+def partition(story: Telling, text: str) -> None:
+    positions = _cuts_off(story, names(text)) or _actions(story, "Partition")
+    story.tell({"such a partition": positions})
+
+
+def _cuts_off(story: Telling, side: set[str]) -> list[int]:
+    def is_cut_off(scene: Scene) -> bool:
+        others = scene.servers.keys() - side
+        return not any(scene.link(one, other).up for one in side for other in others)
+
+    return _link_changes(story, is_cut_off)
+
+
+# ---- elections
+
+
+def _role_changes(story: Telling, name: str, role: str, terms: Iterable[int]) -> list[int]:
+    return story.positions(ev.RoleChanged, name, lambda _, it: it.role == role and it.term in terms)
+
+
+@claim("<S> starts an election for term <N>")
+def starts_an_election(story: Telling, name: str, term: int) -> None:
+    story.subject, story.term = name, term
+    story.tell({f"{name} campaigns": _role_changes(story, name, "candidate", [term])})
+
+
+@claim("<S> starts an election for term <N>, but does not win it")
+def does_not_win(story: Telling, name: str, term: int) -> None:
+    need(not _role_changes(story, name, "leader", [term]), f"{name} wins term {term}")
+
+
+@claim("<SS> starts? elections for terms? <N>(?: (?:and|to) <N>)?(, but wins? none)?")
+def start_elections(
+    story: Telling, servers: set[str], first: int, last: int | None, loses: str | None
+) -> None:
+    span = range(first, (last or first) + 1)
+    story.tell({f"{it} campaigns": _role_changes(story, it, "candidate", span) for it in servers})
+    winners = {name for name in servers if _role_changes(story, name, "leader", span)}
+    need(not (loses and winners), f"{listed(winners)} wins one of those terms")
+
+
+@claim("<SS> refuses? to vote for it")
+def refuse_to_vote(story: Telling, voters: set[str]) -> None:
+    """A voter decides before it syncs, so a refusal may be told from when its request is handled."""
+    account = story.account
+    parts = {}
+    for voter in voters:
+        replies = [
+            it for it in account.vote_replies(story.subject, story.term) if it.source == voter
+        ]
+        is_refused = not replies or not all(it.message.vote_granted for it in replies)
+        requests = [
+            it.handled
+            for it in account.flights(story.subject, voter)
+            if hasattr(it.message, "candidate_id") and it.handled < inf
+            if getattr(it.message, "term", 0) == story.term
+        ]
+        parts[f"{voter} refuses"] = requests if is_refused else []
+    story.tell(parts, is_remark=True)
+
+
+@claim("Term <N>: <S> wins")
+def wins(story: Telling, term: int, name: str) -> None:
+    story.subject, story.term = name, term
+    story.tell({f"{name} wins": _role_changes(story, name, "leader", [term])})
+
+
+def _votes(story: Telling) -> set[str]:
+    return story.account.votes(story.subject, story.term, story.at).delivered
+
+
+@claim("wins with (?:the votes? of <TO>|its own vote)([^.]*)")
+def wins_with_votes(story: Telling, voters: set[str] | None, remarks: str) -> None:
+    voters = voters or set()
+    late = set(re.findall(r"the vote of (S\d+) is a late one", remarks))
+    need_all(voters - late, _votes(story), "arrived")
+    is_majority = story.servers[story.subject].is_majority({story.subject, *voters})
+    if "not a majority" in remarks:
+        need(not is_majority, "that is a majority")
+    elif not remarks:
+        need(is_majority, "that is no majority, and the story does not say so")
+
+
+@claim("the vote of <S> is a late one from term <N>")
+def counts_a_late_vote(story: Telling, voter: str, term: int) -> None:
+    need(term < story.term, "that is no earlier term")
+    need_all({voter}, story.account.votes(story.subject, term, story.at).delivered, "arrived")
+
+
+@claim("<S> has also voted for (S\\d+|itself) in this term")
+def has_voted_twice(story: Telling, voter: str, rival: str) -> None:
+    need_all({voter}, _votes(story), f"voted for {story.subject}")
+    rival = voter if rival == "itself" else rival
+    need(story.scene.has_voted(voter, rival, story.term), f"{voter} has not voted for {rival}")
+
+
+@claim("the log of <S> is more up to date")
+def has_a_better_log(story: Telling, voter: str) -> None:
+    account = story.account
+    replies = account.flights(voter, story.subject, RequestVoteReply)
+    logs = [account.servers[it.sent][voter].log_end for it in replies if it.sent <= story.at]
+    own = story.servers[story.subject].log_end
+    need(max([*logs, story.servers[voter].log_end]) > own, "it is not")
+
+
+def _step_downs(story: Telling, name: str) -> list[int]:
+    return story.positions(
+        ev.RoleChanged, name, lambda old, new: (old.role, new.role) == ("leader", "follower")
+    )
+
+
+@claim(
+    "<S> hears of term <N> from <S>, and steps down",
+    "(?=\\S+ starts an election for term \\d+, so <S> steps)(?=.*?term <N>)<S> [^.]*? steps down",
+)
+def steps_down_for_a_term(story: Telling, name: str, term: int, source: str) -> None:
+    servers = story.account.servers
+    positions = [at for at in _step_downs(story, name) if servers[at][name].term == term]
+    story.tell({f"{name} steps down": positions})
+    told = [getattr(it.message, "term", 0) for it in story.scene.handled(source, name)]
+    need(term in told, f"it handles no message of that term from {source}")
+
+
+@claim("<S>(?: (is no longer a voter|has not heard from a majority), so it)? steps down")
+def steps_down(story: Telling, name: str, why: str | None) -> None:
+    story.tell({f"{name} steps down": _step_downs(story, name)})
+    before, after = story.account.servers[story.at - 1][name], story.servers[name]
+    need(not why or before.term == after.term, f"it has heard of term {after.term}")
+    need(why != "is no longer a voter" or name not in after.voters, "it is a voter")
+
+
+# ---- entries
+
+
+def _appends(story: Telling, name: str, index: int) -> list[int]:
+    return story.positions(
+        ev.EntriesAppended, name, lambda old, new: len(old.log) < index <= len(new.log)
+    )
+
+
+@claim("<S>(?: also)? appends <ENTRIES>")
+def appends(story: Telling, name: str, span: range) -> None:
+    story.subject, story.indexes = name, span
+    placed = story.tell({f"{name} appends {index}": _appends(story, name, index) for index in span})
+    # §6: the new configuration follows the commit of the joint one.
+    for index, at in zip(span, placed.values(), strict=True):
+        server = story.account.servers[at][name]
+        joint = max((it for it in range(1, index) if _is_configuration(server, it)), default=0)
+        if _is_configuration(server, index) and joint and server.entry(joint).command.next_voters:
+            is_told = story.told_commit >= joint
+            need(is_told or server.commit < joint, f"the commit of entry {joint} came first")
+
+
+def _is_configuration(server: Server, index: int) -> bool:
+    return isinstance(server.entry(index).command, Configuration)
+
+
+@claim("<S>(?: sent (?:while it led|before its crash))? copies")
+def is_the_sender(story: Telling, name: str) -> None:
+    story.subject = name
+
+
+@claim(f"(?:copies|\\d, and) {THEM} to {WHOM}")
+def copies(story: Telling, what: str, whom: str) -> None:
+    account = story.account
+    parts = {}
+    span = story.entries(what)
+    for name in story.followers(whom):
+        messages = account.flights(story.subject, name, AppendEntries)
+        for index in span:
+            parts[f"{name} gets entry {index}"] = [
+                at
+                for at in _appends(story, name, index)
+                if any(_brings(it, at, index, account.servers[at][name]) for it in messages)
+            ]
+    story.tell(parts)
+
+
+def _brings(flight: Flight, at: int, index: int, server: Server) -> bool:
+    offset = index - flight.message.prev_log_index - 1
+    entries = flight.message.entries
+    return (
+        flight.delivered < at
+        and 0 <= offset < len(entries)
+        and entries[offset] == server.entry(index)
+    )
+
+
+def _commits(story: Telling, name: str, span: range) -> dict[int, int]:
+    """Tell that the server commits these entries, and return the position of each commit."""
+    story.subject, story.indexes = name, span
+    story.told_commit = max(story.told_commit, span[-1])
+    parts = {
+        f"{name} commits {index}": story.positions(
+            ev.Committed, name, lambda old, new, index=index: old.commit < index <= new.commit
+        )
+        for index in span
+    }
+    return dict(zip(span, story.tell(parts).values(), strict=True))
+
+
+@claim("<S> commits <ENTRIES>")
+def commits(story: Telling, name: str, span: range) -> None:
+    _commits(story, name, span)
+
+
+@claim("<SS> <has> confirmed <ENTRIES>, so <S> commits (?:it|them)(?: \\(<OF>)?")
+def commits_by_confirmations(
+    story: Telling, voters: set[str], span: range, name: str, said: Shares | None
+) -> None:
+    for index, at in _commits(story, name, span).items():
+        leader = story.account.servers[at - 1][name]
+        confirmed = story.account.confirmations(leader, index, at).delivered
+        need_all(voters, confirmed, f"confirmed entry {index}")
+        counted = voters | confirmed & {name}
+        need(leader.is_majority(counted), f"{listed(counted)} are no majority for entry {index}")
+        need(said in (None, leader.shares(counted)), f"those are {leader.shares(counted)}")
+
+
+@claim(f"although only <SS> <has> {THEM}")
+def only_these_have(story: Telling, servers: set[str], what: str) -> None:
+    index = story.entries(what)[-1]
+    server = story.servers[story.subject]
+    holders = Scene(story.account, story.at, story.at).holders(server, index)
+    need(holders & server.voters <= servers <= holders, f"it is on {listed(holders)}")
+
+
+@claim(f"although no majority has confirmed {THEM}")
+def no_majority_has_confirmed(story: Telling, what: str) -> None:
+    leader = story.servers[story.subject]
+    confirmed = story.account.confirmations(leader, story.entries(what)[-1], story.at).handled
+    need(not leader.is_majority(confirmed), f"confirmed: {listed(confirmed)}")
+
+
+@claim(f"although {THEM} is from the earlier term <N>")
+def is_from_an_earlier_term(story: Telling, what: str, term: int) -> None:
+    leader = story.servers[story.subject]
+    need(leader.term_at(story.entries(what)[-1]) == term < leader.term, terms(leader))
+
+
+@claim("counts <S>, since its matchIndex for S\\d+ is <N>")
+def counts_by_match_index(story: Telling, _follower: str, index: int) -> None:
+    need(index >= story.indexes[-1], "that does not cover the entry")
+
+
+def _deletions(story: Telling, name: str, index: int) -> list[int]:
+    return story.positions(
+        ev.LogTruncated, name, lambda old, new: len(new.log) < index <= len(old.log)
+    )
+
+
+@claim("<SS> deletes? (?:the conflicting )?<ENTRIES>")
+def delete(story: Telling, servers: set[str], span: range) -> None:
+    story.indexes = span
+    story.tell(
+        {f"{it} deletes {index}": _deletions(story, it, index) for it in servers for index in span}
+    )
+
+
+@claim("(AppendEntries|heartbeat|reply) from <S>[^.]*? makes <S> (append|commit|delete) <ENTRIES>")
+def a_message_is_the_cause(
+    story: Telling, kind: str, source: str, name: str, verb: str, span: range
+) -> None:
+    {"append": appends, "commit": commits}.get(verb, lambda *_: None)(story, name, span)
+    wanted = AppendEntriesReply if kind == "reply" else AppendEntries
+    messages = [it.message for it in story.scene.handled(source, name, wanted)]
+    if kind != "reply":
+        messages = [it for it in messages if bool(it.entries) == (kind == "AppendEntries")]
+    need(messages, f"{name} handles no such message then")
+    if verb == "commit":
+        _tell_message(story, name)
+
+
+@claim(f"although {THEM.replace('them', 'they')} (?:was|were) committed")
+def were_committed(story: Telling, what: str) -> None:
+    account = story.account
+    index = story.entries(what)[0]
+    commits = [
+        event.index
+        for name in story.servers
+        for at, event in account.events(ev.Committed, name)
+        if at <= story.at
+    ]
+    need(max(commits, default=0) >= index, "no server has committed that")
+
+
+def _tell_misses(
+    story: Telling, servers: set[str], what: str, has_fault: Callable[[str, int], bool]
+) -> None:
+    """Tell that messages with these entries are lost. The fault must be one of that time."""
+    first = story.entries(what)[0] if what != "entries" else 0
+    _, now = story.account.moment(story.now)
+    parts = {}
+    for name in servers:
+        lost = [
+            flight
+            for flight in story.account.flights(None, name, AppendEntries)
+            if flight.dropped < inf
+            and flight.message.prev_log_index + len(flight.message.entries) >= first
+        ]
+        ends = [int(at) for flight in lost for at in (flight.sent, flight.dropped)]
+        ends = [at for at in ends if has_fault(name, at)]
+        need(ends, f"no such message to {name} is lost for that reason")
+        parts[f"{name} has that fault"] = ends + [
+            at for at in (now, story.end) if has_fault(name, at)
+        ]
+    story.tell(parts, is_remark=True)
+
+
+ANY_ENTRIES = f"(entries(?! \\d)|{THEM[1:]}"
+
+
+@claim(f"(?:[Aa] cut link|[Tt]he partition) keeps {ANY_ENTRIES} from {WHOM}")
+def a_cut_keeps_entries_away(story: Telling, what: str, whom: str) -> None:
+    account = story.account
+
+    def is_cut(name: str, at: int) -> bool:
+        return any(not account.link(source, name, at).up for source in account.servers[at])
+
+    _tell_misses(story, story.followers(whom), what, is_cut)
+
+
+@claim(f"[Aa] lost message keeps {ANY_ENTRIES} from {WHOM}")
+def a_loss_keeps_entries_away(story: Telling, what: str, whom: str) -> None:
+    _tell_misses(story, story.followers(whom), what, lambda _name, _at: True)
+
+
+@claim(f"<SS> <is> down, and miss(?:es)? {ANY_ENTRIES}")
+def are_down_and_miss(story: Telling, servers: set[str], what: str) -> None:
+    _tell_misses(story, servers, what, lambda name, at: not story.account.servers[at][name].up)
+
+
+@claim("<SS> refuses? an AppendEntries from <S>")
+def refuse_entries(story: Telling, servers: set[str], leader: str) -> None:
+    for name in servers:
+        replies = story.account.flights(name, leader, AppendEntriesReply)
+        refusals = [it.sent for it in replies if not it.message.success]
+        requests = story.account.flights(leader, name, AppendEntries)
+        handled = [it.handled for it in requests if it.handled < inf]
+        decisions = [max(at for at in handled if at < sent) for sent in refusals]
+        story.tell({f"{name} refuses": decisions}, is_remark=True)
+        _tell_message(story, name)
+
+
+def _tell_message(story: Telling, receiver: str) -> None:
+    message = receiver, story.account.times[story.at]
+    is_alone = len(story.scene.handled(None, receiver)) == 1
+    need(not (is_alone and message in story.told_messages), "one message is told as two")
+    story.told_messages.add(message)
+
+
+@claim("The heartbeat has prevLogIndex <N>, since <S> still awaits the reply for entry <N>")
+def awaits_a_reply(story: Telling, previous: int, name: str, index: int) -> None:
+    account = story.account
+    [flight, *_] = [it for follower in story.servers for it in story.scene.handled(name, follower)]
+    need(flight.message.prev_log_index == previous, "it has another one")
+    confirmed = account.confirmations(account.servers[flight.sent][name], index, flight.sent)
+    need(flight.target not in confirmed.handled, "that reply had arrived")
+
+
+@claim("<S> installs a snapshot that ends with entry <N>(?:, since <S> has compacted its log)?")
+def installs_a_snapshot(story: Telling, name: str, index: int, leader: str | None) -> None:
+    installs = story.account.events(ev.SnapshotInstalled, name)
+    story.tell({"such a snapshot": [at for at, it in installs if it.last_included_index == index]})
+    need(story.scene.handled(leader, name), f"it is not from {leader}")
+
+
+@claim('(all|S\\d+(?:(?:, S\\d+)* and S\\d+)?) <has> (?:"([\\d ]+)"|an empty log)')
+def have_the_same_log(story: Telling, who: str, text: str | None) -> None:
+    """The logs are those at the end of the chapter, which is before the next election is won."""
+    servers = story.account.servers[story.end]
+    logs = {servers[name].log for name in names(who) or servers}
+    told = numbers(text or "")
+    need(all([entry.term for entry in log] == told for log in logs), "those are other terms")
+    need(len(logs) == 1, "the logs have different commands")

@@ -13,6 +13,7 @@ from helpers.recorded_runs import every_run, plain, run_of
 
 from raftcore import PRODUCTION, Cluster, Config, Role, Scenario
 from raftcore.cluster.scripting import run_until_view
+from raftcore.facts.outcomes import step_down_at
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.trace.fold import apply_event, empty_view
@@ -218,6 +219,21 @@ def assert_that_both_tables_tell_the_same_endings(run: Recording) -> None:
 @every_run
 def test_stepped_down_means_the_same_in_leaderships_and_outages(seed: int) -> None:
     assert_that_both_tables_tell_the_same_endings(run_of(seed).recording)
+
+
+@every_run
+def test_the_table_and_the_sentences_have_the_same_step_downs(seed: int) -> None:
+    trace = run_of(seed).trace
+    outcomes = [
+        (step_down_at(trace, position), event.at_ms)
+        for position, event in enumerate(trace)
+        if isinstance(event, ev.RoleChanged)
+        and trace.view_after(position).servers[event.server].role is Role.LEADER
+    ]
+    table = run_of(seed).recording.leaderships.query("ended_by == 'stepped down'")
+    assert sorted(plain(table[["leader", "to_ms", "later_term"]])) == sorted(
+        (outcome.server, at_ms, outcome.reason == "later term") for outcome, at_ms in outcomes
+    )
 
 
 def test_a_leader_that_hears_of_a_later_term_has_stepped_down_in_both_tables(tmp_path) -> None:

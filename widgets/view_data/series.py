@@ -19,7 +19,7 @@ from typing import Any, TypeAlias
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.explain.connectivity import connected_groups
+from raftcore.facts.reach import connected_groups
 from raftcore.trace.faults import FAULT_EVENTS, Fault, FaultTracker
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, Leadership, LeadershipTracker
 from raftcore.trace.run import Run, require_run
@@ -68,7 +68,9 @@ STEP_MS = 10.0
 FULL_BANDS = 1_000
 FULL_STEPS = 2_000
 
-BAND_EVENTS: EventTypes = (LEADERSHIP_EVENTS | FAULT_EVENTS | {Started}) - {Acted}
+BAND_EVENTS: EventTypes = (LEADERSHIP_EVENTS | FAULT_EVENTS | {Started, ConfigurationChanged}) - {
+    Acted
+}
 """The events that determine the bands of servers and faults.
 
 Actions are left out because a busy run has many. They are not needed, since a partition can be

@@ -7,7 +7,7 @@ apply if the server runs another Raft implementation (`server.node` names it), o
 replaced one of the built-in rules (`uses` checks that).
 """
 
-from raftcore.explain.node_reasons import known_reason, why_node_refused
+from raftcore.facts.tallies import Quorum, tally
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
@@ -22,10 +22,9 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import entries_text, join_with_and
 from widgets.text.commands import command_text
-from widgets.text.quorums import Quorum, quorums, tally
+from widgets.text.quorums import tally_text
 from widgets.views.narration.sentences.moment import EventContext, Narration
 
 MAX_NAMED = 3
@@ -89,7 +88,7 @@ def _leader_commit_text(event: events.Committed, leader: ServerView, context: Ev
     if leader.configuration.all_voters == (name,):
         steps = join_with_and([f"commits {entries}", *(next_steps if repeats else answers)])
         return f"{name}, the only voter, {steps}. {citation}"
-    groups = quorums(leader.configuration, _known_holders(leader, last_index))
+    groups = tally(leader.configuration, _known_holders(leader, last_index)).groups
     if not (_uses_raft_commit_rule(leader, context) and all(group.is_met for group in groups)):
         return f"{name} {join_with_and([f'commits {entries}', *next_steps])}. {citation}"
     term = leader.current_term
@@ -116,10 +115,10 @@ def application_text(entries: str, entry_count: int, repeats: list[Index]) -> st
     return f"applies {entries}, skipping {exception}"
 
 
-def _confirmation_text(groups: list[Quorum], entries: str) -> str:
+def _confirmation_text(groups: tuple[Quorum, ...], entries: str) -> str:
     if len(groups) > 1:
-        return f"Both majorities ({tally(groups)}) have confirmed {entries}"
-    return f"A majority ({tally(groups)}) has confirmed {entries}"
+        return f"Both majorities ({tally_text(groups)}) have confirmed {entries}"
+    return f"A majority ({tally_text(groups)}) has confirmed {entries}"
 
 
 def _uses_raft_commit_rule(leader: ServerView, context: EventContext) -> bool:
@@ -157,7 +156,7 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     is_committed = any(server.known_committed >= index for server in context.after.servers.values())
     if not is_uncommitted_old_entry or is_committed or context.delivery(leader.id) is None:
         return None
-    groups = quorums(leader.configuration, _known_holders(leader, index))
+    groups = tally(leader.configuration, _known_holders(leader, index)).groups
     if not all(group.is_met for group in groups):
         return None
     confirmation = _confirmation_text(groups, f"entry {index}")
@@ -193,28 +192,6 @@ def truncated(event: events.LogTruncated, context: EventContext) -> Narration | 
         return Narration(f"{name} deletes {entries}. §5.3", (name,), entry=event.last_index + 1)
     text = f"{name} deletes {entries}: its log conflicts with leader {cause.source}'s. §5.3"
     return Narration(text, (name, cause.source), cause.id, event.last_index + 1)
-
-
-def append_refused(event: events.AppendRefused, context: EventContext) -> Narration:
-    name = event.server
-    prev_index = event.prev_log_index
-    reasons = {
-        Reason.STALE_TERM: (
-            f"{event.leader} sent it in term {event.term}, and {name} is in term "
-            f"{context.server(name).current_term}. §5.1"
-        ),
-        Reason.LOG_GAP: f"{name} lacks the preceding entry, at index {prev_index}. §5.3",
-        Reason.LOG_CONFLICT: (
-            f"the preceding entry, at index {prev_index}, has a different term on {name}. §5.3"
-        ),
-    }
-    explanation = reasons.get(event.reason, f"{event.reason.value}.")
-    if known_reason(context.before, event.reason) is Reason.UNKNOWN:
-        text = why_node_refused(context.moment.trace, context.position)
-    else:
-        text = f"{name} refuses {event.leader}'s AppendEntries: {explanation}"
-    cause = context.delivery(name)
-    return Narration(text, (name, event.leader), cause.id if cause else 0)
 
 
 def retreated(event: events.ProgressChanged, context: EventContext) -> Narration | None:

@@ -107,12 +107,12 @@ def win_at(trace: Trace, position: int) -> Won:
     event, _, candidate = _event_at(trace, position, ev.RoleChanged)
     if not candidate.reports_role:
         return Won(candidate.id, event.term)
-    votes = tallies.votes(candidate)
-    arrived = votes.arrived.counted_voters
-    others = [name for name in votes.counted.counted_voters if name not in arrived]
+    votes = tallies.arrived_votes(candidate)
+    counted = tallies.tally(candidate.configuration, candidate.votes)
+    others = [name for name in counted.counted_voters if name not in votes.counted_voters]
     refusers = tuple(name for name in others if name in candidate.replies)
     nonvoters = tuple(name for name in others if name not in refusers)
-    return Won(candidate.id, event.term, votes.arrived, refusers, nonvoters)
+    return Won(candidate.id, event.term, votes, refusers, nonvoters)
 
 
 def step_down_at(trace: Trace, position: int) -> SteppedDown:

@@ -512,13 +512,13 @@ _change_progress = _of_server(SERVER_FOLDS[ev.ProgressChanged])
 def _progress_changed(view: ClusterView, event: ev.ProgressChanged) -> ClusterView:
     """A follower takes its confirmations back if it reports that it has lost those entries.
 
-    Raft's own leader lowers a matchIndex only then. Under any other rule, that proves nothing.
+    Raft's own leader resets a matchIndex only then. Under any other rule, that proves nothing.
     """
     leader = view.servers[event.server]
-    progress = leader.progress.get(event.follower)
-    is_lowered = progress is not None and event.match_index < progress.match_index
-    if is_lowered and not leader.node and view.uses("handle_append_entries_reply"):
-        confirmed = leader.confirmed.set(event.follower, event.match_index)
+    progress = None if event.match_index else leader.progress.get(event.follower)
+    is_reset = progress is not None and progress.match_index > 0
+    if is_reset and not leader.node and view.uses("handle_append_entries_reply"):
+        confirmed = leader.confirmed.set(event.follower, 0)
         view = _with_server(view, replace(leader, confirmed=confirmed))
     return _change_progress(view, event)
 

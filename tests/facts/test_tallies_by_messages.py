@@ -13,6 +13,7 @@ from raftcore import Cluster, Config, Rules
 from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import election, replication
 from raftcore.facts.logs import has_entry, has_same_entry, holders, storers
+from raftcore.facts.outcomes import win_at
 from raftcore.facts.tallies import (
     arrived_votes,
     commits_as_raft,
@@ -233,3 +234,20 @@ def test_a_snapshot_of_unknown_entries_is_known_only_by_its_end():
     other = LogView().append((Entry(1), Entry(3)))
     assert [has_same_entry(snapshot, other, index) for index in (1, 2)] == [True, False]
     assert [has_entry(snapshot, index, 1) for index in (1, 2, 3)] == [True, False, False]
+
+
+def test_late_votes_elect_a_candidate_that_asks_for_pre_votes_again():
+    cluster = Cluster(3, config=Config(pre_vote=True, delay_ms=(40, 40)))
+    cluster.time_out("S1")
+    run_until_view(cluster, lambda view: view.servers["S1"].role is CANDIDATE)
+    cluster.run_for(50)
+    cluster.time_out("S1")
+    assert cluster.view.servers["S1"].pre_votes
+    run_until_view(cluster, lambda view: view.leaders)
+    [position] = [
+        position
+        for position, event in enumerate(cluster.trace)
+        if isinstance(event, ev.RoleChanged) and event.role is LEADER
+    ]
+    win = win_at(cluster.trace, position)
+    assert (win.term, len(win.votes.counted_voters), win.nonvoters) == (1, 2, ())

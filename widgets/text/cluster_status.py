@@ -124,7 +124,7 @@ def why_no_quorum(view: ClusterView) -> str:
 
 
 def _no_quorum_text(view: ClusterView, subject: str, reason: str) -> str:
-    """A sentence on what follows if no server reaches a quorum. `subject` is such as "No leader"."""
+    """A sentence for when no server reaches a quorum. `subject` is such as "No leader"."""
     if not view.uses(*ELECTION_RULES):  # a wrong rule may elect one all the same
         return f"{subject} now, and {reason}."
     if has_poor_links(view, view.servers.values()):  # one may still be elected

@@ -2,47 +2,45 @@
 
 The reference is executed first, on a copy of the state (state_copy.py), so the run is the same as
 without it. The comparison covers what the rule returns, the state of Figure 2, the log, and the
-messages and events that it adds. Two correct rules may differ in the reason for a refusal, in the
-hints about where to try next (end of §5.3), in how far they lower `next_index`, in the time that a
-leader gives a new entry, and in the order of messages to different servers: these do not count as
-differences.
+messages and events that it adds. Two correct rules may differ in how far they lower `next_index`,
+in the time that a leader gives a new entry, and in the order of messages to different servers:
+these do not count as differences.
 
 A comparison takes about as long as two calls of a custom rule (0.07 ms), however long the log is.
 
-What a call does is collected as its effects: a dict by names such as "returned" and "sent". For a
-call that raises an exception, the only effect is "raised". `expected` has the effects of the
-reference, and `actual` those of the custom rule.
+What a call does is collected as its effects (facts/effects.py). For a call that raises an
+exception, the only effect is "raised".
 """
 
-from collections.abc import Callable, Iterator, Mapping
-from collections.abc import Set as AbstractSet
+from collections.abc import Callable, Iterator
 from functools import wraps
 from operator import attrgetter
 from typing import Any, NamedTuple, TypeAlias
 
-from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.checks.violation import ComparedValue, RuleDifference, Violation
+from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.trace.trace import Trace
-from raftcore.user_code.difference_table import compared_values, given_values
-from raftcore.user_code.difference_text import difference_text, value_text
-from raftcore.user_code.effects import (
+from raftcore.facts.departures import RuleDeparture, differing_effects
+from raftcore.facts.effects import (
     DECREASED,
     LEADER_FIELDS,
     LOG_FIELDS,
     LOWERED,
+    MATCH_INDEX,
     NEW_ENTRIES,
     NEXT_ABOVE_MATCH,
+    READS,
+    REWRITTEN,
     TIMER,
     UNREAD_VALUE,
-    Effects,
     NewEntries,
     Unread,
     field_effect,
 )
+from raftcore.trace.trace import Trace
+from raftcore.user_code.departure_text import call_text, difference_table, given_values
 from raftcore.user_code.errors import rule_title, rule_wrapper, safe_repr
 from raftcore.user_code.state_copy import copy_state
 from raftcore.vocabulary import events as ev
@@ -50,14 +48,11 @@ from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, SNAPSHO
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.reasons import STALE_TERM
 
 REFERENCE_RULE = "Raft's Own Rule"
 """The property that a custom rule breaks when it does not do what its reference does."""
-
-UNREAD_NOTE = "The value that it returned is ignored: only what it changes or sends counts"
 
 
 class Explanation(NamedTuple):
@@ -67,8 +62,8 @@ class Explanation(NamedTuple):
     state: tuple[tuple[str, str], ...] = ()
 
 
-Explain: TypeAlias = Callable[[Effects, Effects], Explanation | None]
-"""Gets the expected and the actual effects of a call. None means that it is not to be reported."""
+Explain: TypeAlias = Callable[[RuleDeparture], Explanation | None]
+"""Explains the departure of a call. None means that it is not to be reported."""
 
 
 class ExplainingRules(Rules, frozen=True):
@@ -104,22 +99,24 @@ class RuleComparison:
         reference = getattr(self._reference, name)
         title = rule_title(name, rule)
 
-        def report(call: RuleCall, explain: Explain, expected: Effects, actual: Effects) -> None:
-            explanation = explain(expected, actual)
+        def report(explain: Explain, departure: RuleDeparture) -> None:
+            explanation = explain(departure)
             if explanation is None:
                 return
-            error = actual.get("raised", expected.get("raised", ""))
+            error = departure.actual.get("raised", "")
+            if "raised" in departure.expected:
+                error = safe_repr(departure.expected["raised"], show=str)
             self.difference = RuleDifference(
                 REFERENCE_RULE,
                 clock.now_ms,
-                f"on {server}, {call.describe(title, expected, actual)}",
+                f"on {server}, {call_text(title, departure)}",
                 (server,),
                 (len(self._trace) - 1,) if self._trace else (),
                 rule=name,
-                values=difference_table(expected, actual),
-                given=(*explanation.state, *call.given),
+                values=difference_table(departure),
+                given=(*explanation.state, *given_values(departure.request)),
                 reason=explanation.reason,
-                error=safe_repr(error, show=str) if "raised" in expected else str(error),
+                error=str(error),
             )
             self._on_difference(self.difference)
 
@@ -135,11 +132,11 @@ class RuleComparison:
                 answer = rule(*arguments)
             except RuleError as error:
                 if "raised" not in expected:
-                    report(call, explain, expected, {"raised": error})
+                    report(explain, RuleDeparture(call.request, expected, {"raised": error}))
                 raise
             actual = call.effects(answer)
-            if any(differences(expected, actual)):
-                report(call, explain, expected, actual)
+            if any(differing_effects(expected, actual)):
+                report(explain, RuleDeparture(call.request, expected, actual))
             return answer
 
         return compare
@@ -147,44 +144,7 @@ class RuleComparison:
     def _explainer(self, name: str, arguments: tuple[Any, ...]) -> Explain:
         if isinstance(self._reference, ExplainingRules):
             return self._reference.explainer(name, arguments)
-        return lambda _expected, _actual: Explanation()
-
-
-def difference_table(expected: Effects, actual: Effects) -> tuple[ComparedValue, ...]:
-    """A row for each difference, except for those that two correct rules may have."""
-    if "raised" in expected or "raised" in actual:
-        return (ComparedValue("error", _error_name(actual), _error_name(expected)),)
-    # Skip the effects that the custom rule lacks. Some exist only in one role, such as a leader's
-    # match_index, and a wrong role already has its own row.
-    differing_effects = [effect for effect in differences(expected, actual) if effect in actual]
-    expected_answer = expected.get("returned")
-    actual_answer = actual.get("returned")
-    if type(actual_answer) is type(expected_answer) and isinstance(expected_answer, _REPLIES):
-        # Take the fields that are not compared from the expected reply, so that they get no row.
-        actual_fields = {
-            name: getattr(actual_answer, name) for name in _compared_fields(expected_answer)
-        }
-        actual = {**actual, "returned": replace(expected_answer, **actual_fields)}
-    return tuple(compared_values(expected, actual, differing_effects))
-
-
-def _error_name(effects: Effects) -> str:
-    error = effects.get("raised")
-    if error is None:
-        return "none"
-    if isinstance(error, RuleError):
-        return error.raised or "no valid result"
-    return type(error).__name__
-
-
-def differences(expected: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:
-    """The names of the expected effects that are missing or different in `actual`."""
-    return (
-        effect
-        for effect in expected
-        if effect not in actual or not is_same(expected[effect], actual[effect])
-        if effect != UNREAD_VALUE
-    )
+        return lambda _departure: Explanation()
 
 
 class RuleCall:
@@ -194,34 +154,8 @@ class RuleCall:
         self._arguments = arguments
         self._me = arguments[0] if isinstance(arguments[0], NodeState) else None
         """The server's state, or None for a rule that only computes a result."""
-        self._start = _StartState.of(self._me, arguments[-1]) if self._me else None
-
-    @property
-    def given(self) -> tuple[tuple[str, str], ...]:
-        """The fields of the rule's last argument; empty if the rule takes only one argument."""
-        return tuple(given_values(self._arguments[-1])) if len(self._arguments) > 1 else ()
-
-    def describe(self, title: str, expected: Effects, actual: Effects) -> str:
-        """The first difference in a sentence about the rule with this title."""
-        if "raised" in actual:
-            return f"{actual['raised']}; the reference rule raises no error"
-        effect = next(differences(expected, actual))
-        if effect in actual:
-            description = difference_text(self._arguments[-1], expected, actual, effect)
-        else:
-            error = safe_repr(expected[effect], show=str)
-            description = f"raises no error, but the reference rule does: {error}"
-        sentence = f"{title} {description}{self._request_clause()}"
-        return f"{sentence}. {UNREAD_NOTE}" if UNREAD_VALUE in actual else sentence
-
-    def _request_clause(self) -> str:
-        """A clause that quotes the rule's last argument; "" if it takes only one argument."""
-        if len(self._arguments) == 1:
-            return ""
-        request = self._arguments[-1]
-        if isinstance(request, AbstractSet):
-            request = sorted(request)  # the order of a set differs between processes
-        return f"; it was given {value_text(request)}"
+        self.request = arguments[-1] if len(arguments) > 1 else None
+        self._start = _StartState.of(self._me, self.request) if self._me else None
 
     def try_on_copy(self, rule: Callable[..., Any]) -> dict[str, Any]:
         """The effects that this rule would have. The state stays as it is."""
@@ -319,7 +253,7 @@ def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[Serve
 def _list_effects(
     answer: Any, me: NodeState | None, start: _StartState | None
 ) -> Iterator[tuple[str, Any]]:
-    """Yield the name and value of each effect of a call. See effects.py for the names."""
+    """Yield the name and value of each effect of a call."""
     if isinstance(answer, str):  # a reason to object, which two correct rules may word differently
         yield "objected:", bool(answer)
     elif answer is Unread.VALUE:
@@ -341,7 +275,7 @@ def _list_effects(
         and log.changed_from < start.new_index
         and log.changed_from != start.written_from
     )
-    yield "wrote the log from index", log.changed_from if has_rewritten else start.new_index
+    yield REWRITTEN, log.changed_from if has_rewritten else start.new_index
     new_entries = log.after(max(start.new_index - 1, log.base_index), start.entry_count)
     if me.role is LEADER:
         # Two correct rules may give a new entry different times.
@@ -378,19 +312,13 @@ def _state_effects(me: NodeState) -> Iterator[tuple[str, Any]]:
         yield field_effect("pre_votes"), sorted(me.pre_votes)
     if config.leader_guard or config.pre_vote:
         yield field_effect("leader_heard_ms"), me.leader_heard_ms
-    yield field_effect("reads"), list(me.reads)
+    yield READS, list(me.reads)
     if leader_state:
-        yield (
-            field_effect("match_index"),
-            {peer: progress.match_index for peer, progress in me.progress.items()},
-        )
+        followers = me.progress.items()
+        yield MATCH_INDEX, {peer: progress.match_index for peer, progress in followers}
         yield (
             NEXT_ABOVE_MATCH,
-            [
-                peer
-                for peer, progress in me.progress.items()
-                if progress.next_index > progress.match_index
-            ],
+            {peer: progress.next_index > progress.match_index for peer, progress in followers},
         )
         for name in LEADER_FIELDS:
             yield field_effect(name), attrgetter(name)(me)
@@ -409,31 +337,3 @@ _STATE_EVENTS = (
     ev.VoteGranted,
 )
 """Events that only repeat a change of the state. Comparing the state covers them."""
-
-_REPLIES = (AppendEntriesReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply)
-_HINTS = ("reason", "conflict_term", "conflict_index")
-_VERDICT = ("term", "success", "vote_granted", "installed")
-
-
-def is_same(expected: Any, actual: Any) -> bool:
-    """Whether the values are equal, or replies that differ only as those of two correct rules may.
-
-    >>> is_same(RequestVoteReply(2, "S1", False, STALE_TERM), RequestVoteReply(2, "S1", False))
-    True
-    >>> is_same("S1", "S2")
-    False
-    """
-    if type(expected) is not type(actual) or not isinstance(expected, _REPLIES):
-        return bool(expected == actual)
-    return all(
-        getattr(expected, name) == getattr(actual, name) for name in _compared_fields(expected)
-    )
-
-
-def _compared_fields(reply: Struct) -> list[str]:
-    """The fields of this reply on which all correct rules agree."""
-    if getattr(reply, "reason", None) is STALE_TERM:
-        return [name for name in reply.__struct_fields__ if name in _VERDICT]
-    # once a snapshot is installed, the leader sends no more chunks and ignores the offset
-    ignored_fields = (*_HINTS, "offset") if getattr(reply, "installed", False) else _HINTS
-    return [name for name in reply.__struct_fields__ if name not in ignored_fields]

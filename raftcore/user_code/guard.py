@@ -20,8 +20,8 @@ from msgspec.structs import fields, replace
 from raftcore._support.reprs import member_name
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
+from raftcore.facts.effects import Unread
 from raftcore.user_code.completion import complete
-from raftcore.user_code.effects import Unread
 from raftcore.user_code.errors import (
     raised_error,
     rule_error,

@@ -19,13 +19,14 @@ from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import transfer
 from raftcore.consensus.state import NodeState
+from raftcore.facts.departures import RuleDeparture
+from raftcore.facts.effects import NEW_ENTRIES, NewEntries
 from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.server import Server
 from raftcore.user_code import state_copy
-from raftcore.user_code.comparison import REFERENCE_RULE, difference_table
-from raftcore.user_code.difference_text import difference_text
-from raftcore.user_code.effects import NEW_ENTRIES, NewEntries
+from raftcore.user_code.comparison import REFERENCE_RULE
+from raftcore.user_code.departure_text import difference_table, in_code_names
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.user_code.state_copy import copy_state
 from raftcore.vocabulary.errors import RuleError
@@ -274,7 +275,8 @@ def test_the_copy_of_a_state_shares_the_entries_of_a_long_log(
 def test_different_entries_are_named_with_their_place_in_the_log():
     expected = {NEW_ENTRIES: NewEntries(7, (Entry(2), Entry(3)))}
     actual = {NEW_ENTRIES: NewEntries(7, (Entry(2),))}
-    sentence = difference_text(None, expected, actual, NEW_ENTRIES)
+    departure = RuleDeparture(None, expected, actual)
+    sentence = in_code_names(departure, NEW_ENTRIES)
     assert sentence == Mentions("terms 2 after index 7 … Raft … terms 2 3")
-    [row] = difference_table(expected, actual)
+    [row] = difference_table(departure)
     assert "entries" in repr(row)

@@ -10,7 +10,8 @@ from raftcore.checks.violation import RuleDifference
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.recorded_calls import case_of, recorded_calls
 from raftcore.course.grading.solution import Solution
-from raftcore.user_code.comparison import RuleCall, difference_table, differences
+from raftcore.facts.departures import differing_effects
+from raftcore.user_code.departure_text import difference_table, given_values
 from raftcore.user_code.rulebook import Rulebook
 
 PYTHON_REPR = re.compile(r"\w\(|\w=|[{<]|[\[(]'")
@@ -29,11 +30,11 @@ def test_every_wrong_call_has_rows_that_differ_and_hold_no_repr(number: str) -> 
     ]
     texts = set()
     for call in calls:
-        texts.update(*RuleCall(call.arguments).given)
+        texts.update(*given_values(call.request))
         for mistake in mistakes:
             actual = mistake.call(call)
-            rows = difference_table(call.expected, actual)
-            assert bool(rows) == any(differences(call.expected, actual))
+            rows = difference_table(call.departure(actual))
+            assert bool(rows) == any(differing_effects(call.expected, actual))
             assert all(row.actual != row.expected for row in rows)
             texts.update(*rows)
     assert texts

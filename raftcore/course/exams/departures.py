@@ -9,25 +9,19 @@ from collections.abc import Callable
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from functools import partial
-from math import inf
 from typing import Any, NamedTuple
 
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.course.exams.departure_text import (
-    LOG_TERMS,
-    NEXT_INDEX,
-    ROLE,
-    describe_decisions,
-    describe_situation,
-)
+from raftcore.course.exams.situation_text import describe_situation
+from raftcore.facts.departures import RuleDeparture
+from raftcore.facts.effects import LOG_TERMS, NEXT_INDEX, ROLE, Effects
 from raftcore.fuzz.runner import replay, with_long_timeout
 from raftcore.trace.trace import Trace
-from raftcore.user_code.comparison import RuleCall, differences
-from raftcore.user_code.difference_text import difference_text
-from raftcore.user_code.effects import Effects
+from raftcore.user_code.comparison import RuleCall
+from raftcore.user_code.departure_text import in_code_names, in_paper_names
 from raftcore.user_code.guard import guarded
 from raftcore.user_code.rulebook import RAFT, Rulebook
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId
@@ -39,13 +33,16 @@ QUORUM_USERS = "start_election", "handle_request_vote_reply", "advance_commit_in
 """A changed `is_quorum` is watched in these rules, where it decides an election or a commit."""
 
 
-class Departure(NamedTuple):
-    """A call of `rule`.
+class DepartureNote(NamedTuple):
+    """A call of `rule`, for the story of a run.
 
     Attributes:
         position: How many events of the trace come before it.
         text: The values that decide it, and what each of the rules does.
         last_index: Where the server's log ends before the call; 0 if the rule gets no log.
+        call_count: How many calls of watched rules the run has made, this one included.
+        is_detail: Whether two correct rules may differ like this, as in how far nextIndex goes
+            back after a refusal.
     """
 
     at_ms: float
@@ -54,13 +51,12 @@ class Departure(NamedTuple):
     rule: str
     text: str
     last_index: Index
+    call_count: int
+    is_detail: bool
 
 
 class Departures:
-    """The departures of a run up to `end_ms`.
-
-    Correct rules may differ in details, such as how far nextIndex goes back after a refusal. These
-    count only if the run has no other departure.
+    """The departures of a run up to `end_ms`. Details count only if it has no other departure.
 
     Attributes:
         all: The departures, in the order of time.
@@ -69,48 +65,41 @@ class Departures:
     def __init__(self, scenario: Scenario, rules: Rules, end_ms: float) -> None:
         self._scenario = scenario
         self._rules = rules
-        self._counts_details = False
-        self.all = self._record(end_ms)
-        if not self.all:
-            self._counts_details = True
-            self.all = self._record(end_ms)
+        watcher = _Watcher(rules)
+        with Cluster.from_scenario(scenario, watcher.rulebook(scenario)) as cluster:
+            watcher.cluster = cluster
+            with suppress(Exception):  # After the harm, even a correct rule may fail.
+                cluster.run_to(end_ms)
+            notes = [note for note in watcher.notes if not note.is_detail] or watcher.notes
+            self.all = [_place(note, cluster.trace) for note in notes]
 
-    def first_of_each_rule(self) -> list[Departure]:
-        first_by_rule: dict[str, Departure] = {}
+    def first_of_each_rule(self) -> list[DepartureNote]:
+        first_by_rule: dict[str, DepartureNote] = {}
         for departure in self.all:
             first_by_rule.setdefault(departure.rule, departure)
         return list(first_by_rule.values())
 
-    def decisive(self, harm: Violation) -> Departure | None:
+    def decisive(self, harm: Violation) -> DepartureNote | None:
         """The departure after which it is too late: Raft's own rules no longer avoid the harm."""
 
-        def has_harm_after(position: int) -> bool:
-            watcher = _Watcher(self._rules, self._counts_details, limit=position + 1)
-            rulebook = watcher.rulebook(self._scenario)
+        def has_harm_after(note: DepartureNote) -> bool:
+            rulebook = _Watcher(self._rules, note.call_count).rulebook(self._scenario)
             return replay(self._scenario, rulebook, harm.property, harm.at_ms) is not None
 
-        position = bisect_left(range(len(self.all)), True, key=has_harm_after)
+        position = bisect_left(self.all, True, key=has_harm_after)
         return self.all[position] if position < len(self.all) else None
-
-    def _record(self, end_ms: float) -> list[Departure]:
-        watcher = _Watcher(self._rules, self._counts_details)
-        with Cluster.from_scenario(self._scenario, watcher.rulebook(self._scenario)) as cluster:
-            watcher.cluster = cluster
-            with suppress(Exception):  # After the harm, even a correct rule may fail.
-                cluster.run_to(end_ms)
-            return [_place(departure, cluster.trace) for departure in watcher.departures]
 
 
 class _Watcher:
-    """Follows the changed rules until they have departed `limit` times, and then Raft's own."""
+    """Notes each departure, or else follows Raft's own rules once `max_calls` calls were made."""
 
-    def __init__(self, rules: Rules, counts_details: bool, limit: float = inf) -> None:
-        self.departures: list[Departure] = []
+    def __init__(self, rules: Rules, max_calls: int | None = None) -> None:
+        self.notes: list[DepartureNote] = []
         self.cluster: Cluster | None = None
         self._rules = rules
         self._guarded_rules = guarded(rules)
-        self._counts_details = counts_details
-        self._limit = limit
+        self._max_calls = max_calls
+        self._call_count = 0
 
     def rulebook(self, scenario: Scenario) -> Rulebook:
         servers = [f"S{number}" for number in range(1, scenario.size + 1)]
@@ -130,25 +119,36 @@ class _Watcher:
         return self._rules.is_quorum(configuration, servers)
 
     def _call(self, server: ServerId, name: str, *arguments: Any) -> Any:
-        if len(self.departures) >= self._limit:
+        self._call_count += 1
+        if self._max_calls is None:
+            self._compare(server, name, arguments)
+        elif self._call_count > self._max_calls:
             self._rules = RAFT
-        elif decisions := self._compare(server, name, arguments):
-            self.departures.append(self._departure(server, name, arguments, decisions))
         return getattr(self._rules, name)(*arguments)
 
-    def _departure(
-        self, server: ServerId, name: str, arguments: tuple[Any, ...], decisions: str
-    ) -> Departure:
+    def _compare(self, server: ServerId, name: str, arguments: tuple[Any, ...]) -> None:
         me = arguments[0]
+        call = RuleCall(arguments)
+        departure = RuleDeparture(
+            call.request, _try_rule(call, RAFT, name), _try_rule(call, self._guarded_rules, name)
+        )
+        decisions, is_detail = _describe_decisions(server, name, me, departure)
+        if not decisions:
+            return
+        # A run may call rules while its cluster is still being built.
         at_ms = self.cluster.now_ms if self.cluster else 0.0
         position = len(self.cluster.trace) if self.cluster else 0
         last_index = 0
         if isinstance(me, NodeState):
             position += len(me.events)  # The trace gets the events of a step only at its end.
             last_index = me.log.last_index
-        situation = describe_situation(server, name, arguments)
+        situation = describe_situation(server, name, me, call.request)
         text = f"{situation} The changed {self._describe_rule(name)} {decisions}"
-        return Departure(at_ms, position, server, name, text, last_index)
+        self.notes.append(
+            DepartureNote(
+                at_ms, position, server, name, text, last_index, self._call_count, is_detail
+            )
+        )
 
     def _describe_rule(self, name: str) -> str:
         """The rule that decides a call, by its name if several are changed."""
@@ -157,28 +157,27 @@ class _Watcher:
         suspects = [name, "is_quorum"] if name in QUORUM_USERS else [name]
         return " or ".join(rule for rule in suspects if rule in self._rules.custom)
 
-    def _compare(self, server: ServerId, name: str, arguments: tuple[Any, ...]) -> str:
-        """What the changed rule and Raft's own would do in this call; "" if they do the same."""
-        expected = _try_rule(RAFT, name, arguments)
-        actual = _try_rule(self._guarded_rules, name, arguments)
-        if "raised" in expected or "raised" in actual:
-            return ""
-        effects = [effect for effect in differences(expected, actual) if effect in actual]
-        # Figure 2 prescribes only the first nextIndex.
-        is_next_index_free = name != "start_leading" and not self._counts_details
-        if is_next_index_free and NEXT_INDEX in effects:
-            effects.remove(NEXT_INDEX)
-        decisions = describe_decisions(server, arguments, expected, actual, effects)
-        if decisions or not self._counts_details:
-            return decisions
-        if expected["returned"] != actual["returned"]:  # such as the hints in a refusal
-            effects.append("returned")
-        if not effects:
-            return ""
-        return f"{difference_text(arguments[-1], expected, actual, effects[0])}."
+
+def _describe_decisions(
+    server: ServerId, rule: str, me: Any, departure: RuleDeparture
+) -> tuple[str, bool]:
+    """What the two rules do, or "" if they do the same; and whether that is only a detail."""
+    _, expected, actual = departure
+    if "raised" in expected or "raised" in actual:
+        return "", False
+    effects = departure.effects()
+    # Figure 2 prescribes only the first nextIndex.
+    prescribed = [effect for effect in effects if effect != NEXT_INDEX or rule == "start_leading"]
+    if decisions := in_paper_names(server, me, departure, prescribed):
+        return decisions, False
+    if decisions := in_paper_names(server, me, departure, effects):
+        return decisions, True
+    if expected["returned"] != actual["returned"]:  # such as the hints in a refusal
+        effects.append("returned")
+    return f"{in_code_names(departure, effects[0])}." if effects else "", True
 
 
-def _place(departure: Departure, trace: Trace) -> Departure:
+def _place(departure: DepartureNote, trace: Trace) -> DepartureNote:
     """Move a departure behind what led to it, where the trace records that only after the call."""
     position = departure.position
     events = trace[position : trace.position_at(departure.at_ms)]
@@ -192,14 +191,14 @@ def _place(departure: Departure, trace: Trace) -> Departure:
     return departure
 
 
-def _try_rule(rules: Rules, name: str, arguments: tuple[Any, ...]) -> Effects:
+def _try_rule(call: RuleCall, rules: Rules, name: str) -> Effects:
     """The effects that a rule would have, with the whole log, each nextIndex, and a win."""
     rule: Callable[..., Any] = getattr(rules, name)
-    if not isinstance(arguments[0], NodeState):
-        return RuleCall(arguments).try_on_copy(rule)
     more_effects: dict[str, Any] = {}
 
-    def call_and_look(me: NodeState, *request: Any) -> Any:
+    def call_and_look(me: Any, *request: Any) -> Any:
+        if not isinstance(me, NodeState):
+            return rule(me, *request)
         me.quorum_rule = rules.is_quorum
         answer = rule(me, *request)
         has_won = me.role is CANDIDATE and me.is_quorum(me.votes)
@@ -208,5 +207,4 @@ def _try_rule(rules: Rules, name: str, arguments: tuple[Any, ...]) -> Effects:
         more_effects[NEXT_INDEX] = {peer: me.progress[peer].next_index for peer in me.progress}
         return answer
 
-    effects = RuleCall(arguments).try_on_copy(call_and_look)
-    return effects | more_effects
+    return call.try_on_copy(call_and_look) | more_effects

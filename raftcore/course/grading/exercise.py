@@ -13,8 +13,9 @@ from msgspec.structs import force_setattr, replace
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore.course.grading.suitable_rules import SUITABLE, UNSUITABLE
+from raftcore.facts.departures import RuleDeparture
+from raftcore.facts.effects import Effects
 from raftcore.fuzz.runs.fault_mix import FaultMix
-from raftcore.user_code.effects import Effects
 from raftcore.vocabulary.config import FIGURE_2, Config, check_config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly
@@ -53,6 +54,10 @@ class RecordedCall(Struct, frozen=True, eq=False):
     @property
     def arguments(self) -> tuple[Any, ...]:
         return (self.me,) if self.request is None else (self.me, self.request)
+
+    def departure(self, actual: Effects) -> RuleDeparture:
+        """This call, if a solution has these effects in it."""
+        return RuleDeparture(self.request, self.expected, actual)
 
 
 class Criterion(Struct, frozen=True):
@@ -103,6 +108,15 @@ class Criterion(Struct, frozen=True):
 
 def always(_call: RecordedCall) -> bool:
     return True
+
+
+def is_stale(call: RecordedCall) -> bool:
+    """Whether the message is from an earlier term than the server's (§5.1)."""
+    return bool(call.request.term < call.me.current_term)
+
+
+def is_current(call: RecordedCall) -> bool:
+    return not is_stale(call)
 
 
 class Exercise(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):

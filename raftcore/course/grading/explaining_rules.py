@@ -3,16 +3,14 @@
 from functools import cache
 from typing import Any
 
-from msgspec.structs import replace
-
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.path_listing import attributes_read, shown_state
 from raftcore.course.grading.recorded_calls import case_of
 from raftcore.course.grading.sentences import explaining_criterion, reason_of
-from raftcore.user_code.comparison import Explain, ExplainingRules, Explanation, differences
-from raftcore.user_code.effects import Effects
+from raftcore.facts.departures import RuleDeparture, differing_effects
+from raftcore.user_code.comparison import Explain, ExplainingRules, Explanation
 from raftcore.user_code.rulebook import RAFT
 
 
@@ -23,7 +21,7 @@ class ExerciseRules(ExplainingRules, frozen=True):
         # As in grading, a teacher's exercise replaces the built-in one for the same rule.
         exercise = {exercise.rule: exercise for exercise in EXERCISES.values()}.get(name)
         if exercise is None:
-            return lambda _expected, _actual: Explanation()
+            return lambda _departure: Explanation()
         return _Call(exercise, arguments).explain
 
 
@@ -40,11 +38,12 @@ def rules_for_mistake(
         def explainer(self, name: str, arguments: tuple[Any, ...]) -> Explain:
             call = _Call(exercise, arguments)
 
-            def explain(expected: Effects, actual: Effects) -> Explanation | None:
-                effects = ["raised"] if "raised" in actual else differences(expected, actual)
+            def explain(departure: RuleDeparture) -> Explanation | None:
+                _, expected, actual = departure
+                effects = ["raised"] if "raised" in actual else differing_effects(expected, actual)
                 if call.case != wrong_case or wrong_effect not in effects:
                     return None
-                return call.explain(expected, actual, wrong_effect)
+                return call.explain(departure, wrong_effect)
 
             return explain
 
@@ -76,14 +75,13 @@ class _Call:
             if criterion is self.case or (criterion.effects and criterion.applies(self._call)):
                 self._reasons[criterion] = reason_of(criterion, self._call)
 
-    def explain(self, expected: Effects, actual: Effects, effect: str = "") -> Explanation:
+    def explain(self, departure: RuleDeparture, effect: str = "") -> Explanation:
         """Explain this effect, or by default the first wrong one."""
-        if self.case is None or "raised" in actual or "raised" in expected:
+        if self.case is None or "raised" in departure.actual or "raised" in departure.expected:
             return Explanation(state=self._state)
-        effect = effect or next(differences(expected, actual))
+        effect = effect or departure.effects()[0]
         criterion = next((other for other in self._reasons if effect in other.effects), self.case)
-        call = replace(self._call, expected=expected)
-        source = explaining_criterion(self._exercise, criterion, call, actual, effect)
+        source = explaining_criterion(self._exercise, criterion, departure, effect)
         if source is None:
             return Explanation(state=self._state)
         reason = self._reasons.get(source, source.because)

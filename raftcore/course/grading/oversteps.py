@@ -19,7 +19,15 @@ from raftcore.consensus.log import Log
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import RecordedCall
 from raftcore.course.grading.solution import STATE_AFTER, Solution
-from raftcore.user_code.effects import NEW_ENTRIES, Effects, field_effect
+from raftcore.facts.effects import (
+    MATCH_INDEX,
+    NEW_ENTRIES,
+    READS,
+    ROLE,
+    ROUND_READS,
+    Effects,
+    field_effect,
+)
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.membership import Configuration
@@ -159,9 +167,9 @@ def _election_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overste
     allowed_votes = {new_state.id, *(expected_votes or call.me.votes)}
     if new_state.role is CANDIDATE and new_state.votes - allowed_votes:
         yield Overstep(field_effect("votes"), "counts a vote that Raft does not")
-    may_lead = LEADER in (call.me.role, call.expected[field_effect("role")])
+    may_lead = LEADER in (call.me.role, call.expected[ROLE])
     if new_state.role is LEADER and not may_lead and not call.me.is_quorum(expected_votes):
-        yield Overstep(field_effect("role"), "leads without the votes of a majority")
+        yield Overstep(ROLE, "leads without the votes of a majority")
     log_end = new_state.log.last_term, new_state.log.last_index
     requests = [message for _, message in actual["sent"] if isinstance(message, RequestVote)]
     if any((request.last_log_term, request.last_log_index) > log_end for request in requests):
@@ -249,7 +257,7 @@ def _index_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     is_ahead = commit_index > call.expected[field_effect("commit_index")]
     if is_ahead and commit_index > _safe_commit_index(call):
         yield Overstep(field_effect("commit_index"), "commits entries that Raft does not")
-    effect = field_effect("match_index")
+    effect = MATCH_INDEX
     for follower, progress in call.me.progress.items():
         limit = max(progress.match_index, call.expected.get(effect, {}).get(follower, 0))
         if actual.get(effect, {}).get(follower, 0) > limit:
@@ -265,7 +273,7 @@ def _safe_commit_index(call: RecordedCall) -> Index:
         return _shared_index(call)
     if me.role is not LEADER:
         return 0
-    match_indexes: dict[str, Index] = call.expected.get(field_effect("match_index"), {})
+    match_indexes: dict[str, Index] = call.expected.get(MATCH_INDEX, {})
     stored_indexes = match_indexes | {me.id: me.synced_index}
     index = me.quorum_index(stored_indexes)
     if me.log.has(index, me.current_term):
@@ -275,11 +283,10 @@ def _safe_commit_index(call: RecordedCall) -> Index:
 
 def _read_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     clause = "answers a read too early, so its value may be stale"
-    if len(actual[field_effect("reads")]) > len(call.expected[field_effect("reads")]):
-        yield Overstep(field_effect("reads"), clause)
-    effect = field_effect("leader_state.reads")
-    expected_reads = call.expected.get(effect, ())
-    for read in actual.get(effect, ()):
+    if len(actual[READS]) > len(call.expected[READS]):
+        yield Overstep(READS, clause)
+    expected_reads = call.expected.get(ROUND_READS, ())
+    for read in actual.get(ROUND_READS, ()):
         rounds = [other.round for other in expected_reads if other.request == read.request]
         if not rounds or read.round < min(rounds):
-            yield Overstep(effect, clause)
+            yield Overstep(ROUND_READS, clause)

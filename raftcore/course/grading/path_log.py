@@ -17,8 +17,8 @@ from raftcore.course.grading.path_values import (
     error_text,
     field_path,
     state_fields,
-    value_text,
 )
+from raftcore.user_code.value_text import as_short_code
 
 
 class Line(NamedTuple):
@@ -97,7 +97,7 @@ class PathLog:
         """The context in which the body of this line's loop runs."""
         loop = next(statement for statement in reversed(self._running) if statement.line == line)
         loop.pass_count += 1
-        text = value_text(value) if variable else ""
+        text = as_short_code(value) if variable else ""
         loop.loop_pass = LoopPass(f"{variable}={text}" if text else f"pass {loop.pass_count}")
         try:
             yield

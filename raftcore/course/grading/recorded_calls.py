@@ -20,8 +20,9 @@ from raftcore.course.grading.exercise import PLAIN_FAULTS, Criterion, Exercise, 
 from raftcore.course.grading.grading_run import GradingRun
 from raftcore.course.grading.sentences import reason_of
 from raftcore.course.grading.suitable_rules import SUITABLE
+from raftcore.facts.departures import differing_effects
 from raftcore.fuzz.runs.fault_mix import FaultMix
-from raftcore.user_code.comparison import RuleCall, differences
+from raftcore.user_code.comparison import RuleCall
 from raftcore.user_code.guard import guarded
 from raftcore.user_code.rulebook import RAFT
 from raftcore.user_code.state_copy import copy_state
@@ -239,7 +240,7 @@ def _with_effects(exercise: Exercise, call: RecordedCall) -> RecordedCall:
     expected = rule_call.try_on_copy(getattr(RAFT, exercise.rule))
     expected.pop("emitted", None)  # events are only for observers
     useful_effects = frozenset(
-        differences(expected, rule_call.try_on_copy(_starter_rule(exercise)))
+        differing_effects(expected, rule_call.try_on_copy(_starter_rule(exercise)))
     )
     return RecordedCall(_lasting_copy(call.me), call.request, expected, call.seed, useful_effects)
 

@@ -4,14 +4,13 @@ from collections.abc import Set as AbstractSet
 from string import Formatter
 from typing import Any
 
-from msgspec import Struct
-from msgspec.structs import asdict, replace
+from msgspec.structs import replace
 
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
-from raftcore.user_code.comparison import is_same
-from raftcore.user_code.difference_text import difference_text
-from raftcore.user_code.effects import DECREASED, NEXT_ABOVE_MATCH, Effects
+from raftcore.facts.departures import RuleDeparture, differing_fields
+from raftcore.facts.effects import DECREASED, NEXT_ABOVE_MATCH, Effects
+from raftcore.user_code.departure_text import in_code_names
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.wording import join_with_and
 
@@ -33,14 +32,14 @@ def explain(criterion: Criterion | None, call: RecordedCall, actual: Effects, ef
     subject = "Your function"
     if isinstance(call.me, NodeState):
         subject = f"On {call.me.id}, your function"
-    difference = f"{subject} {difference_text(call.request, call.expected, actual, effect)}"
+    difference = f"{subject} {in_code_names(call.departure(actual), effect)}"
     if criterion is None:
         return f"{difference}."
     return f"{difference}, because {reason_of(criterion, call)} ({criterion.section})."
 
 
 def explaining_criterion(
-    exercise: Exercise, criterion: Criterion, call: RecordedCall, actual: Effects, effect: str
+    exercise: Exercise, criterion: Criterion, departure: RuleDeparture, effect: str
 ) -> Criterion | None:
     """The criterion with a reason that explains the wrong effect; None if it has none."""
     if effect in ALWAYS_WRONG:
@@ -48,22 +47,13 @@ def explaining_criterion(
         return replace(criterion, because=because, section=section)
     if criterion.effects:
         return criterion if effect in criterion.effects else None
-    return criterion if _is_explained(exercise, call, actual, effect) else None
-
-
-def _is_explained(exercise: Exercise, call: RecordedCall, actual: Effects, effect: str) -> bool:
-    """Whether the reasons of the exercise's cases are about what differs in this effect."""
     if not exercise.explained_fields:
-        return True
-    if effect != "returned":
-        return effect in exercise.explained_fields
-    expected_reply = call.expected[effect]
-    reply = actual[effect]
-    if not isinstance(reply, Struct) or type(reply) is not type(expected_reply):
-        return True
-    fields = asdict(reply)
-    explained_values = {name: fields[name] for name in exercise.explained_fields if name in fields}
-    return not is_same(expected_reply, replace(expected_reply, **explained_values))
+        return criterion
+    subjects = [effect]
+    if effect == "returned":
+        subjects = differing_fields(departure.expected[effect], departure.actual[effect])
+    is_explained = not subjects or any(name in exercise.explained_fields for name in subjects)
+    return criterion if is_explained else None
 
 
 def reason_of(criterion: Criterion, call: RecordedCall) -> str:

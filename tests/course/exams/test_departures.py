@@ -11,7 +11,7 @@ from helpers.rule_changes import CHANGES, all_but_one
 from msgspec.structs import replace
 
 from raftcore import Cluster, RuleError, Rules
-from raftcore.course.exams.departures import Departure, Departures
+from raftcore.course.exams.departures import DepartureNote, Departures
 from raftcore.course.exams.harm_runs import HarmRun, Stage
 from raftcore.course.exams.rule_changes import SETTINGS_BY_RULE, TEXTBOOK
 from raftcore.fuzz.reports.terms.facts import Note
@@ -110,12 +110,12 @@ def random_run(rules: Rules, seed: int) -> Cluster:
     return run.cluster
 
 
-def departures_in(cluster: Cluster, rules: Rules) -> list[Departure]:
+def departures_in(cluster: Cluster, rules: Rules) -> list[DepartureNote]:
     return Departures(cluster.scenario, rules, cluster.now_ms).all
 
 
 @cache
-def run_with_departures(name: str) -> tuple[Cluster, list[Departure]]:
+def run_with_departures(name: str) -> tuple[Cluster, list[DepartureNote]]:
     rules, _ = CASES[name]
     for seed in range(200):
         cluster = random_run(rules, seed)
@@ -142,7 +142,7 @@ def numbers_in(text: str, *names: str) -> tuple[int, ...]:
 def test_the_values_of_a_departure_are_those_of_the_recording(name: str):
     cluster, departures = run_with_departures(name)
     trace = cluster.trace
-    for at_ms, _, server, _, text, _ in departures[:10]:
+    for at_ms, _, server, _, text, *_ in departures[:10]:
         positions = range(trace.position_before(at_ms), trace.position_at(at_ms) + 1)
         states = [trace.view_after(position).servers[server] for position in positions]
         messages = [
@@ -218,7 +218,7 @@ def told_log_lengths(story: str, servers: tuple[str, ...]) -> dict[str, int]:
     return lengths
 
 
-def story_before(departure: Departure, cluster: Cluster) -> str:
+def story_before(departure: DepartureNote, cluster: Cluster) -> str:
     notes = [Note(departure.position, departure.text)]
     texts = []
     for chapter in tell_terms(cluster.trace, max_commands=inf, notes=notes):
@@ -271,3 +271,11 @@ def test_a_departure_names_its_rule_if_several_are_changed(name: str):
 
     two_rules = Rules(start_heartbeat=same_heartbeat, **{rule: getattr(rules, rule)})
     assert departures_in(cluster, two_rules)[0].text == Mentions(f"changed {rule} makes")
+
+
+def test_a_departure_in_the_first_instant_of_a_run_counts():
+    rules = change("by two")
+    cluster = Cluster(3, config=TEXTBOOK, rules=rules)
+    cluster.time_out("S2")
+    cluster.run_for(10)
+    assert [(note.at_ms, note.server) for note in departures_in(cluster, rules)] == [(0, "S2")]

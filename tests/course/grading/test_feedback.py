@@ -101,7 +101,7 @@ def test_the_run_passes_over_another_mistake_with_the_same_effect() -> None:
         explain = reference.explainer(exercise.rule, other.call.arguments)
         is_same_case = case_of(exercise, other.call) == case_of(exercise, mistake.call)
         if mistake is other or not is_same_case:
-            assert bool(explain(other.call.expected, other.actual)) == is_same_case
+            assert bool(explain(other.call.departure(other.actual))) == is_same_case
 
 
 @pytest.mark.parametrize(

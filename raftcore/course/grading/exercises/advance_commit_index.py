@@ -20,7 +20,7 @@ from raftcore.course.grading.variations import (
     with_slow_disk,
     with_spread_followers,
 )
-from raftcore.user_code.effects import field_effect
+from raftcore.facts.effects import field_effect
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.quorum import quorum_index
 

@@ -6,17 +6,16 @@ calls test which criterion, and the sentences explain Raft's behaviour to a stud
 A text such as "left me.role =" names one effect of a call: the value that a field is left with.
 """
 
-from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
+from raftcore.course.grading.exercise import (
+    Criterion,
+    Exercise,
+    RecordedCall,
+    always,
+    is_current,
+    is_stale,
+)
 from raftcore.course.grading.variations import from_the_start, with_first_entry
-from raftcore.user_code.effects import DECREASED, NEW_ENTRIES, TIMER
-
-
-def is_stale(call: RecordedCall) -> bool:
-    return bool(call.request.term < call.me.current_term)
-
-
-def is_current(call: RecordedCall) -> bool:
-    return not is_stale(call)
+from raftcore.facts.effects import DECREASED, NEW_ENTRIES, TIMER
 
 
 def has_gap(call: RecordedCall) -> bool:

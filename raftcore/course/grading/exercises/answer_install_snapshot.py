@@ -16,6 +16,8 @@ from raftcore.course.grading.exercise import (
     Criterion,
     Exercise,
     RecordedCall,
+    is_current,
+    is_stale,
 )
 from raftcore.course.grading.solution import STATE_AFTER
 from raftcore.course.grading.variations import (
@@ -24,16 +26,8 @@ from raftcore.course.grading.variations import (
     with_new_member,
     with_old_snapshot,
 )
-from raftcore.user_code.effects import TIMER, Effects
+from raftcore.facts.effects import TIMER, Effects
 from raftcore.vocabulary.extension_messages import InstallSnapshot
-
-
-def is_stale(call: RecordedCall) -> bool:
-    return bool(call.request.term < call.me.current_term)
-
-
-def is_current(call: RecordedCall) -> bool:
-    return not is_stale(call)
 
 
 def is_committed(call: RecordedCall) -> bool:

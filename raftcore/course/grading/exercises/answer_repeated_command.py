@@ -15,7 +15,7 @@ from raftcore.course.grading.variations import (
     after_next_command,
     after_returned_value,
 )
-from raftcore.user_code.effects import Effects
+from raftcore.facts.effects import Effects
 
 
 def has_expired(call: RecordedCall) -> bool:

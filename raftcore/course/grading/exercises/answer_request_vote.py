@@ -6,12 +6,8 @@ calls test which criterion, and the sentences explain Raft's behaviour to a stud
 A text such as "left me.role =" names one effect of a call: the value that a field is left with.
 """
 
-from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
-from raftcore.user_code.effects import TIMER
-
-
-def is_stale(call: RecordedCall) -> bool:
-    return bool(call.request.term < call.me.current_term)
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always, is_stale
+from raftcore.facts.effects import TIMER
 
 
 def has_voted_for_another(call: RecordedCall) -> bool:

@@ -7,7 +7,7 @@ calls test which criterion, and the sentences explain Raft's behaviour to a stud
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.variations import as_third_of_seven
-from raftcore.user_code.effects import DECREASED, LOWERED, Effects, field_effect
+from raftcore.facts.effects import DECREASED, LOWERED, Effects, field_effect
 
 
 def is_stale(call: RecordedCall) -> bool:

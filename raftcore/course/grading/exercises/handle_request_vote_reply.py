@@ -7,7 +7,7 @@ calls test which criterion, and the sentences explain Raft's behaviour to a stud
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.variations import among_seven
-from raftcore.user_code.effects import Effects, field_effect
+from raftcore.facts.effects import Effects, field_effect
 from raftcore.vocabulary.basic_types import CANDIDATE
 
 

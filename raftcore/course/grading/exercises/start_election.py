@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
 from raftcore.course.grading.variations import among_seven, in_joint_configuration, with_learner
-from raftcore.user_code.effects import TIMER, Effects
+from raftcore.facts.effects import TIMER, Effects
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.messages import RequestVote
 

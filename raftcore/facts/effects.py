@@ -14,13 +14,14 @@ from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.messages import Entry
 
 Effects: TypeAlias = Mapping[str, Any]
-"""The effects of a call, by names such as "returned". comparison.py lists them."""
+"""The effects of a call, by names such as "returned". user_code/comparison.py finds them."""
 
 TIMER = "reset the election timer:"
 LOWERED = "lowered nextIndex:"
 DECREASED = "lowered commitIndex or matchIndex:"
 NEXT_ABOVE_MATCH = "left me.followers with next_index > match_index ="
 NEW_ENTRIES = "left in the log:"
+REWRITTEN = "wrote the log from index"
 UNREAD_VALUE = "returned a value that nobody reads:"
 """This effect is never a difference, but it may explain one."""
 
@@ -43,6 +44,16 @@ def field_effect(field: str) -> str:
     return f"left me.{field} ="
 
 
+ROLE = field_effect("role")
+MATCH_INDEX = field_effect("match_index")
+READS = field_effect("reads")
+ROUND_READS = field_effect("leader_state.reads")
+EARLY_READS = field_effect("leader_state.early_reads")
+
+# Only `what_breaks` compares these two, since the first takes time and the second is partly free.
+LOG_TERMS = "left entries with the terms:"
+NEXT_INDEX = "left as nextIndex:"
+
 LOG_FIELDS = ("log.base_index", "log.last_index", "log.last_term", "log.configuration")
 LEADER_FIELDS = (
     "leader_state.reads",
@@ -61,5 +72,8 @@ _FIELDS = (
     "next_index",
 )
 
-FIELD_OF_EFFECT: Mapping[str, str] = {field_effect(field): field for field in _FIELDS}
+FIELD_OF_EFFECT: Mapping[str, str] = {
+    NEXT_INDEX: "next_index",
+    **{field_effect(field): field for field in _FIELDS},
+}
 """The field that each effect reports, if its value is a field of the state."""

@@ -65,8 +65,8 @@ def burst_at(trace: Trace, position: int) -> Burst:
     while end < len(trace) and _continues(trace[end - 1], trace[end], server):
         end += 1
     causes, held_from = _causes(trace, start, server)
-    timer_ms = trace.view_after(start).servers[server].timer_ms
-    if timer_ms and timer_ms[1] <= event.at_ms:
+    state = trace.view_after(start).servers.get(server)  # None if the burst creates it
+    if state and state.timer_ms and state.timer_ms[1] <= event.at_ms:
         causes.append(Timeout())
     return Burst(server, range(start, end), causes or [None], held_from)
 
@@ -122,6 +122,5 @@ def _waiting_causes(trace: Trace, end: int, server: Address) -> tuple[list[Cause
         elif isinstance(event, ev.Paused) and not sync:
             return [*timeouts, *deliveries], None
         elif not isinstance(event, _PASSIVE):
-            # A sync counts twice: it releases what was held, and then the server takes a step.
-            return [sync, sync, *timeouts, *deliveries], position
+            return [sync, *timeouts, *deliveries], position
     return [None], None

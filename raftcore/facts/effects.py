@@ -7,7 +7,7 @@ only for Raft's own rules say so.
 from raftcore.facts.bursts import Cause, Timeout
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
+from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
@@ -19,6 +19,7 @@ from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientRequest,
+    Message,
     Opaque,
     RequestVote,
     RequestVoteReply,
@@ -35,6 +36,7 @@ def can_cause(cause: Cause, event: ev.Event, view: ClusterView, server: ServerVi
     is_timeout = isinstance(cause, Timeout)
     is_from_leader = isinstance(message, AppendEntries | InstallSnapshot)
     is_raft = not server.node and not view.replaced_rules
+    is_leader = server.role is LEADER
     if cause is None or isinstance(message, Opaque):
         return True
     match event:
@@ -47,7 +49,7 @@ def can_cause(cause: Cause, event: ev.Event, view: ClusterView, server: ServerVi
         case ev.RoleChanged() if event.term > server.current_term:
             return term == event.term and type(message) is not PreVote
         case ev.RoleChanged(role=role) if role is FOLLOWER and is_raft:
-            return is_timeout if server.role is LEADER else is_from_leader and term == event.term
+            return is_timeout if is_leader else is_from_leader and term == event.term
         case ev.VoteGranted(candidate=peer) | ev.VoteDenied(candidate=peer) if peer != server.id:
             request_type = PreVote if getattr(event, "pre_vote", False) else RequestVote
             return (type(message), source, term) == (request_type, peer, event.term)
@@ -63,19 +65,18 @@ def can_cause(cause: Cause, event: ev.Event, view: ClusterView, server: ServerVi
             return type(message) is InstallSnapshot
         case ev.EntriesAppended(entries=[first, *_]) if type(message) is ClientRequest:
             return (first.client_id, first.sequence_num) == (source, message.sequence_num)
-        case ev.EntriesAppended(entries=[first, *_]):
+        case ev.EntriesAppended(entries=[first, *_]) if first.client_id or not is_leader:
             return type(message) is AppendEntries and first in message.entries
         case ev.ProgressChanged() if _is_new_match(event, server):
-            is_same_index = getattr(message, "match_index", event.match_index) == event.match_index
             is_reply = source == event.follower and term == server.current_term
-            return not is_raft or (is_reply and is_same_index)
+            return not is_raft or (is_reply and _confirmed_index(message) == event.match_index)
         case ev.ProgressChanged() if _is_retreat(event, server) and is_raft:
             return source == event.follower and not getattr(message, "success", False)
-        case ev.Committed() if is_raft and server.role is LEADER:
+        case ev.Committed() if is_raft and is_leader:
             return isinstance(cause, ev.Synced)  # A reply would first have changed matchIndex.
         case ev.Committed() if is_raft:
-            return type(message) is AppendEntries and message.leader_commit >= event.index
-        case ev.TimerSet() if is_raft and server.role is LEADER:
+            return term == server.current_term and _commit_index(message) == event.index
+        case ev.TimerSet() if is_raft and is_leader:
             return is_timeout or isinstance(message, RequestVoteReply | PreVoteReply | TimeoutNow)
         case ev.TimerSet() if is_raft:
             return is_timeout or (type(message) is not PreVote and term == server.current_term)
@@ -106,6 +107,8 @@ def continues_step(previous: ev.Event, event: ev.Event, server: ServerView) -> b
     if isinstance(previous, (ev.MessageDelivered, ev.Synced, ev.Resumed, ev.TimerSet, *_OUTPUTS)):
         return False
     match event:
+        case ev.EntriesAppended() if isinstance(previous, ev.LogTruncated):
+            return True
         case ev.RoleChanged(role=role):
             return role is LEADER
         case ev.VoteGranted(candidate=peer) | ev.VoteCounted(voter=peer):
@@ -127,6 +130,8 @@ def begins_step(previous: ev.Event, event: ev.Event, server: ServerView) -> bool
         return False
     if isinstance(event, ev.VoteDenied | ev.AppendRefused) and type(event) is type(previous):
         return True
+    if _adopts_term(event, server):
+        return True
     # A step emits its changes of state, then its timer, and then what it sends and applies.
     is_after_end = isinstance(previous, (ev.TimerSet, ev.MessageSent, ev.MessageRescheduled))
     return is_after_end and not isinstance(event, ev.Called | ev.Printed)
@@ -134,10 +139,33 @@ def begins_step(previous: ev.Event, event: ev.Event, server: ServerView) -> bool
 
 def is_immediate(event: ev.Event, view: ClusterView, server: ServerView) -> bool:
     """Whether the first message that can have caused the event is sure to have done so."""
-    if isinstance(event, ev.RoleChanged) and event.role is FOLLOWER:
-        return event.term > server.current_term and not server.node and view.uses("hears_leader")
-    is_raft = not server.node and not view.replaced_rules
-    return is_raft and isinstance(event, ev.ProgressChanged) and _is_new_match(event, server)
+    if server.node:
+        return False
+    if _adopts_term(event, server):  # This comes before any rule.
+        return True
+    if view.replaced_rules:
+        return False
+    is_new_match = isinstance(event, ev.ProgressChanged) and _is_new_match(event, server)
+    return is_new_match or isinstance(event, ev.Committed)
+
+
+def _adopts_term(event: ev.Event, server: ServerView) -> bool:
+    is_follower = isinstance(event, ev.RoleChanged) and event.role is FOLLOWER
+    return is_follower and getattr(event, "term", 0) > server.current_term
+
+
+def _confirmed_index(message: Message | None) -> Index | None:
+    """The matchIndex that Raft's leader takes from this message."""
+    if isinstance(message, InstallSnapshotReply) and message.installed:
+        return message.last_included_index
+    return message.match_index if isinstance(message, AppendEntriesReply) else None
+
+
+def _commit_index(message: Message | None) -> Index | None:
+    """The commitIndex that Raft's follower takes from this message."""
+    if not isinstance(message, AppendEntries):
+        return None
+    return min(message.leader_commit, message.prev_log_index + len(message.entries))
 
 
 def _is_new_match(event: ev.ProgressChanged, leader: ServerView) -> bool:

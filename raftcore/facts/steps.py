@@ -94,7 +94,7 @@ def step_behind(trace: Trace, position: int) -> Step | None:
 
 
 def _step(trace: Trace, server: ServerId, cause: Cause, positions: range) -> Step:
-    before = trace.view_after(positions.start).servers[server]
+    before = trace.view_after(positions.start).servers.get(server) or ServerView(id=server)
     after = trace.view_after(positions.stop).servers[server]
     return Step(server, cause, positions, trace[positions.start : positions.stop], before, after)
 
@@ -127,10 +127,12 @@ def _effects(trace: Trace, burst: Burst) -> list[_Effect]:
         event = trace[position]
         view = trace.view_after(position)
         server = view.servers[burst.server]
+        can_follow = partial(can_cause, event=event, view=view, server=server)
         if effects and continues_step(previous, event, server):
             effects[-1].positions = range(effects[-1].positions.start, position + 1)
+            if isinstance(previous, ev.LogTruncated):  # Only the new entries reveal the message.
+                effects[-1].can_follow = can_follow
         else:
-            can_follow = partial(can_cause, event=event, view=view, server=server)
             is_new = begins_step(previous, event, server)
             is_first = is_immediate(event, view, server)
             effects.append(_Effect(range(position, position + 1), can_follow, is_new, is_first))
@@ -142,7 +144,7 @@ def _match(effects: Sequence[_Effect], causes: Sequence[Cause]) -> bool:
     """Set each effect's earliest and latest cause, keeping both in order. False if none fits."""
     index = 0
     for effect in effects:
-        if effect.begins_step and effect is not effects[0]:
+        if effect is not effects[0] and _needs_next_cause(effect, causes[index]):
             index += 1
         while index < len(causes) and not effect.can_follow(causes[index]):
             index += 1
@@ -156,9 +158,14 @@ def _match(effects: Sequence[_Effect], causes: Sequence[Cause]) -> bool:
         if effect.is_immediate and causes[effect.earliest]:
             index = effect.earliest
         effect.latest = index
-        if effect.begins_step:
+        if _needs_next_cause(effect, causes[index]):
             index -= 1
     return True
+
+
+def _needs_next_cause(effect: _Effect, cause: Cause) -> bool:
+    """The end of a sync has two effects: it releases what was held, and then causes a step."""
+    return effect.begins_step and not isinstance(cause, ev.Synced)
 
 
 def _first_sending(trace: Trace, position: int) -> int | None:
@@ -197,13 +204,16 @@ def _step_of_delivery(trace: Trace, position: int, delivery: Cause) -> Step | No
     """The step for a delivery that the burst at this position has handled, even without events."""
     burst, effects = _matched_burst(trace, position)
     index = burst.causes.index(delivery)
-    start = burst.positions.stop
-    for effect in reversed(effects):
+    start = next(
+        (effect.positions.start for effect in effects if effect.latest >= index),
+        burst.positions.stop,
+    )
+    positions = range(start, start)
+    for effect in effects:
         if effect.earliest == index == effect.latest:
-            return _step(trace, burst.server, delivery, effect.positions)
-        if effect.latest >= index:
-            start = effect.positions.start
-    stop = max((effect.positions.stop for effect in effects if effect.earliest <= index), default=0)
-    if any(isinstance(event, _STATE_CHANGES) for event in trace[start:stop]):
-        return None  # It is unknown whether they happened before this step or after it.
-    return _step(trace, burst.server, delivery, range(start, start))
+            positions = effect.positions
+        elif effect.earliest <= index <= effect.latest:
+            events = trace[effect.positions.start : effect.positions.stop]
+            if any(isinstance(event, _STATE_CHANGES) for event in events):
+                return None  # It is unknown whether they happened before this step or after it.
+    return _step(trace, burst.server, delivery, positions)

@@ -5,6 +5,7 @@ from typing import TypeAlias
 from msgspec import Struct
 
 from raftcore.facts.steps import Step, step_at, step_behind
+from raftcore.trace.log_view import LogView
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
@@ -126,13 +127,27 @@ def verdict(server: ServerView, request: Request) -> Verdict:
     A PreVote is judged like the RequestVote that would follow it (thesis 9.6). Whether the server
     has just heard from a leader is not part of Figure 2.
     """
-    if request_term(request) < server.current_term:
-        return Verdict(Reason.STALE_TERM, server, request)
     if isinstance(request, AppendEntries):
-        reason = _log_reason(server, request.prev_log_index, request.prev_log_term)
+        reason = _append_reason(request, server.current_term, server.log)
     else:
-        reason = _vote_reason(server, request)
+        reason = vote_reason(request, server.current_term, server.voted_for, server.log.end)
     return Verdict(reason, server, request)
+
+
+def vote_reason(
+    request: RequestVote | PreVote,
+    current_term: Term,
+    voted_for: ServerId | None,
+    log_end: tuple[Term, Index],
+) -> Reason | None:
+    """Why a voter with this state must refuse its vote, or None."""
+    if request_term(request) < current_term:
+        return Reason.STALE_TERM
+    if request_term(request) == current_term and voted_for not in (None, request.candidate_id):
+        return Reason.ALREADY_VOTED
+    if log_end > (request.last_log_term, request.last_log_index):
+        return Reason.LOG_BEHIND
+    return None
 
 
 def request_term(request: Request) -> Term:
@@ -146,18 +161,14 @@ def _refuses(message: Message) -> bool:
     return isinstance(message, AppendEntriesReply) and not message.success
 
 
-def _log_reason(follower: ServerView, index: Index, term: Term) -> Reason | None:
-    log = follower.log
+def _append_reason(request: AppendEntries, current_term: Term, log: LogView) -> Reason | None:
+    index = request.prev_log_index
+    if request.term < current_term:
+        return Reason.STALE_TERM
     if index > log.last_index:
         return Reason.LOG_GAP
+    # A follower can't compare the entries in its snapshot, so it accepts any term for them (§7).
     is_compacted = index < log.base_index
-    return None if is_compacted or log.term_at(index) == term else Reason.LOG_CONFLICT
-
-
-def _vote_reason(voter: ServerView, request: RequestVote | PreVote) -> Reason | None:
-    vote: ServerId | None = voter.voted_for if voter.current_term == request_term(request) else None
-    if vote not in (None, request.candidate_id):
-        return Reason.ALREADY_VOTED
-    if voter.log.end > (request.last_log_term, request.last_log_index):
-        return Reason.LOG_BEHIND
-    return None
+    if is_compacted or log.term_at(index) == request.prev_log_term:
+        return None
+    return Reason.LOG_CONFLICT

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from raftcore.consensus.extensions.pre_vote import why_no_pre_vote
 from raftcore.consensus.state import NodeState
+from raftcore.facts.verdicts import vote_reason
 from raftcore.user_code.inferred_events import ReportedState
 from raftcore.vocabulary.basic_types import CANDIDATE, PROBE, SNAPSHOT, ServerId
 from raftcore.vocabulary.extension_messages import (
@@ -142,13 +143,9 @@ def _complete_vote(
     """Fill in the fields other than Figure 2's "term" and "voteGranted"."""
     if reply.vote_granted or reply.reason:
         return reply
-    if request.term < me.current_term:
-        return replace(reply, reason=STALE_TERM)
-    if voted_for not in (None, request.candidate_id):
-        return replace(reply, reason=Reason.ALREADY_VOTED)
-    if me.log.is_ahead_of(request.last_log_index, request.last_log_term):
-        return replace(reply, reason=Reason.LOG_BEHIND)
-    return reply
+    term = max(me.current_term, request.term)  # The rule may have lowered its term.
+    log_end = me.log.last_term, me.log.last_index
+    return replace(reply, reason=vote_reason(request, term, voted_for, log_end))
 
 
 def _complete_pre_vote(me: NodeState, request: PreVote, reply: PreVoteReply) -> PreVoteReply:

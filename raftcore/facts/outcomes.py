@@ -31,7 +31,7 @@ class Won(Struct, frozen=True):
     Attributes:
         votes: The votes that have arrived, with its own; None if its Raft does not report them.
             It is a departure if they are not a majority.
-        refusers: A departure: the voters whose refusals it has counted as votes.
+        refusers: A departure: the voters that it has counted although their refusals have arrived.
         nonvoters: A departure: the others that it has counted without a vote of this term.
     """
 
@@ -43,7 +43,7 @@ class Won(Struct, frozen=True):
 
 
 class SteppedDown(Struct, frozen=True):
-    """A leader becomes a follower in `term`. It has heard of a later term from `source`, if known."""
+    """A leader becomes a follower in `term`. A later term has come from `source`, if known."""
 
     server: ServerId
     term: Term

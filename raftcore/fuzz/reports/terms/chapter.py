@@ -2,12 +2,14 @@
 
 import textwrap
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
-from typing import NamedTuple
+from collections.abc import Collection, Iterable, Sequence
+from typing import Literal, NamedTuple
 
+from raftcore.checks.format import describe_entry
+from raftcore.facts.logs import has_entry, has_same_entry
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.wording import join_with_and, log_text
 
 LINE_WIDTH = 65
@@ -27,17 +29,13 @@ MAX_LISTED_ENTRIES = 16
 class Passage(NamedTuple):
     """A few sentences about what happened up to `at_ms`.
 
-    Attributes:
-        is_prelude: Whether it tells a fault or a candidacy, which leads up to what follows.
-        is_repair: Whether it tells a restart or a heal.
-        is_win: Whether it tells that an election is won.
+    A "prelude" tells a fault or a candidacy, and a "repair" the end of a fault. Both lead up to
+    what follows.
     """
 
     at_ms: float
     text: str
-    is_prelude: bool = False
-    is_repair: bool = False
-    is_win: bool = False
+    kind: Literal["prelude", "repair", "win", "change", "answer"] = "change"
 
 
 class Chapter(NamedTuple):
@@ -68,63 +66,56 @@ def fill(text: str) -> str:
 
 
 def captions(chapters: Iterable[Chapter]) -> list[Passage]:
-    """Join the passages into captions, of which one ends at each election that is won.
-
-    A prelude goes with what follows it, so that a caption ends where something has changed. A
-    repair begins a new caption, so that the one before it shows the fault. What happens at the very
-    moment of an election goes with it, since the picture of that moment shows it.
-    """
+    """Join the passages into captions. Each has one win or one change, and what leads up to it."""
     joined: list[Passage] = []
-    preludes: list[Passage] = []
-    election_ms: float | None = None
     for chapter in chapters:
         for passage in chapter.passages:
-            if passage.at_ms == election_ms and not passage.is_win:
-                _add_to_captions(joined, [passage], begins_caption=False)
-            elif passage.is_prelude:
-                preludes.append(passage)
+            if joined and _continues(joined[-1], passage):
+                caption = joined.pop()
+                kind = "win" if caption.kind == "win" else passage.kind
+                joined.append(Passage(passage.at_ms, f"{caption.text} {passage.text}", kind))
             else:
-                begins_caption = passage.is_win or _ends_at(joined, election_ms)
-                _add_to_captions(joined, [*preludes, passage], begins_caption)
-                preludes = []
-                if passage.is_win:
-                    election_ms = passage.at_ms
-    _add_to_captions(joined, preludes, begins_caption=_ends_at(joined, election_ms))
+                joined.append(passage)
     return joined
 
 
-def _ends_at(joined: list[Passage], at_ms: float | None) -> bool:
-    return bool(joined) and joined[-1].at_ms == at_ms
-
-
-def _add_to_captions(joined: list[Passage], passages: list[Passage], begins_caption: bool) -> None:
-    """Add the passages to the last caption if they all fit, and otherwise begin a new one."""
-    if not _fit_in_caption([*joined[-1:], *passages]):
-        begins_caption = True
-    if passages and passages[0].is_repair:
-        begins_caption = True
-    for passage in passages:
-        if joined and not begins_caption and _fit_in_caption([joined[-1], passage]):
-            joined[-1] = Passage(passage.at_ms, f"{joined[-1].text} {passage.text}")
-        else:
-            joined.append(passage)
-        begins_caption = False
-
-
-def _fit_in_caption(passages: Iterable[Passage]) -> bool:
-    return sum(len(passage.text) + 1 for passage in passages) <= CAPTION_CHARACTERS
+def _continues(caption: Passage, passage: Passage) -> bool:
+    if len(caption.text) + len(passage.text) >= CAPTION_CHARACTERS:
+        return False
+    if caption.kind == "win":  # The picture of that moment shows all that happens at it.
+        return passage.at_ms == caption.at_ms and passage.kind != "win"
+    if passage.kind == "repair":  # The caption before it shows the fault.
+        return caption.kind == "repair"
+    return passage.kind == "answer" or caption.kind in ("prelude", "repair")
 
 
 def describe_logs(view: ClusterView) -> str:
-    """The terms of all entries, as in 'S1 and S2 have "1 2"; S3 has an empty log'."""
+    """The terms of all entries, as in 'S1 and S2 have "1 2"; S3 has an empty log'.
+
+    Where a wrong rule has put different commands at an index in one term, they are named.
+    """
+    logs = {name: server.log.uncompacted() for name, server in view.servers.items()}
     names_by_log: dict[str, list[ServerId]] = defaultdict(list)
-    for server in view.servers.values():
-        names_by_log[_describe_log(server.log.uncompacted())].append(server.id)
+    for name, log in logs.items():
+        text = _describe_log(log)
+        if index := _ambiguous_index(log, logs.values()):
+            text += f" with {describe_entry(log[index])} at index {index}"
+        names_by_log[text].append(name)
     if len(names_by_log) == 1 < len(view.servers):
         return f"all have {next(iter(names_by_log))}"
     return "; ".join(
         f"{with_verb(names, 'has', 'have')} {log}" for log, names in names_by_log.items()
     )
+
+
+def _ambiguous_index(log: LogView, logs: Collection[LogView]) -> Index:
+    """The first of the last entries for which another log has another command of its term, or 0."""
+    first_index = max(log.base_index, log.last_index - MAX_LISTED_ENTRIES) + 1
+    for index in range(first_index, log.last_index + 1):
+        for other in logs:
+            if has_entry(other, index, log[index].term) and not has_same_entry(other, log, index):
+                return index
+    return 0
 
 
 def _describe_log(log: LogView) -> str:

@@ -1,6 +1,7 @@
-"""What a story can state about a run. Each fact is decided before it is worded.
+"""What a story can state about a run: the outcomes of single steps, with what its history adds.
 
-A field that is described as a departure is empty in every run of correct Raft.
+Each fact is decided before it is worded. A field that is described as a departure is empty in every
+run of correct Raft.
 """
 
 from collections.abc import Mapping, Sequence
@@ -8,10 +9,11 @@ from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
+from raftcore.facts import outcomes
+from raftcore.facts.tallies import Tally
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, Index, ServerId, Term
 from raftcore.vocabulary.events import Completed, Halted
-from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry
 from raftcore.vocabulary.reasons import Reason
 
@@ -47,53 +49,66 @@ class CutOff(Struct):
 class Candidacy(Struct):
     """An election, as it has turned out by the end of the story.
 
-    `votes` are those that it has counted, with its own. A vote of a supporter may not arrive.
+    `votes` are those that have arrived, with its own. A vote of a supporter may not arrive.
+    `refusers` are those that have refused by the end of its stretch.
     """
 
     server: ServerId
     term: Term
     outcome: Literal["won", "lost", "open"] = "open"
     votes: int = 1
-    refusers: list[ServerId] = []
+    refusers: Names = ()
     has_supporter: bool = False
 
 
 class Lost(Struct):
-    candidacies: Sequence[Candidacy]
+    """Lost elections. None of these servers wins any term from the first to the last."""
+
+    candidacies: list[Candidacy]
 
 
 class Won(Struct):
-    """`voters` are the other servers whose votes were counted. The later fields are departures."""
+    """A win, and what is known of its votes from earlier steps.
 
-    server: ServerId
-    term: Term
-    voters: Names | None = None
+    Attributes:
+        last_term: The term of the winner's last entry.
+        outranked: The voters that had an entry which it lacks, each with its earlier last term.
+        late_votes: A departure: the votes of other terms that it has counted.
+        other_votes: A departure: the rival for which a voter has also voted.
+        better_logs: A departure: the voters whose logs were more up to date.
+        repeaters: The voters whose votes have arrived more than once.
+        lacked_index: A departure: an entry that it lacks, although an earlier term committed it.
+    """
+
+    outcome: outcomes.Won
+    last_term: Term
+    outranked: dict[ServerId, Term] = {}
     late_votes: dict[ServerId, Term] = {}
     other_votes: dict[ServerId, ServerId] = {}
     better_logs: list[ServerId] = []
-    lacks_majority: bool = False
-    repeaters: Names = ()
-    reused_voters: list[ServerId] = []
-    """They have voted once in this term, but a rival has won it with their late votes."""
+    repeaters: list[ServerId] = []
+    lacked_index: Index = 0
 
 
 class SteppedDown(Struct):
-    """A leader becomes a follower in `term`. It heard of a later term from `source`, if known."""
+    """`tells_election` if it also stands for the start of its source's election."""
 
-    server: ServerId
-    term: Term
-    source: Address | None
-    reason: Literal["election", "later term", "removed", "no majority", "unknown"] = "unknown"
+    outcome: outcomes.SteppedDown
+    tells_election: bool
 
 
 class Cause(Struct):
-    """The message that a server handles. It is late if a newer one has overtaken it."""
+    """The message that a server handles.
+
+    It is late if a newer one has overtaken it, and told if it has also caused the previous fact.
+    """
 
     source: ServerId
     message: AppendEntries | AppendEntriesReply
     is_late: bool
     is_stale: bool
     predates_crash: bool
+    is_told: bool
 
 
 class Repeat(Struct):
@@ -134,62 +149,51 @@ class Missed(Struct):
     """Whether the stretch is about no other entries."""
 
 
-class Miscount(Struct):
-    """A matchIndex that is too high. `had_entry` tells of the moment of the reply, if known."""
-
-    follower: ServerId
-    match_index: Index
-    had_entry: bool | None
-
-
 class Committed(Struct):
     """A server is the first to commit these entries.
 
     Attributes:
-        confirmers: The other voters whose replies have told the leader that they have them.
+        confirmations: Those of a leader; None if they are unknown, or differ between the entries.
+        is_by_majority: Whether Raft's rule has committed each entry, once a majority confirmed it.
         down: The confirmers that have crashed since.
-        replaced: A departure: the new entry, and the one that was committed at its index.
+        lackers: A departure: the confirmers without the last entry, and whether they had it when
+            they confirmed it, if that is known.
+        miscounts: A departure: the matchIndex of each follower that counts without a confirmation.
         only_holders: A departure: the servers that have the last entry, if they are too few.
-        scarce_indexes: The entries that only those servers have.
-        miscounts: A departure: the followers that the leader wrongly counts for its majority.
         earlier_term: A departure: the last entry's term, if it is older than the leader's.
-        lacks_majority: A departure: too few have confirmed it.
+        replaced: A departure: the new entry, and the one that was committed at its index.
+        is_refused: A departure: whether the server refuses the message that makes it commit.
     """
 
     server: ServerId
-    indexes: list[Index]
-    configuration: Configuration
-    cause: Cause | None
-    confirmers: Names = ()
+    indexes: Sequence[Index]
+    cause: Cause | None = None
+    confirmations: Tally | None = None
+    is_by_majority: bool = False
     down: Names = ()
-    replaced: tuple[Entry, Entry] | None = None
+    lackers: dict[ServerId, bool | None] = {}
+    miscounts: dict[ServerId, Index] = {}
     only_holders: Names = ()
-    scarce_indexes: Sequence[Index] = ()
-    miscounts: Sequence[Miscount] = ()
     earlier_term: Term = 0
-    lacks_majority: bool = False
+    replaced: tuple[Entry, Entry] | None = None
+    is_refused: bool = False
 
 
 class Deleted(Struct):
-    """A deletion that a late message causes, or that no conflict calls for."""
+    """A deletion that no conflict is known to call for. The entries at `lost` were committed."""
 
-    server: ServerId
-    indexes: Sequence[Index]
+    outcome: outcomes.Deleted
     cause: Cause | None
     lost: Sequence[Index]
-    commit_index: Index
     is_unconfirmed: bool
     """Whether the cause is a heartbeat that stops short of entries whose reply is awaited."""
 
 
-class WronglyAppended(Struct):
-    """A departure: a follower in `term` appends entries that Figure 2 would not."""
+class Appended(Struct):
+    """Entries that a follower appends against Figure 2, or for no known reason."""
 
-    server: ServerId
-    term: Term
-    indexes: Sequence[Index]
-    cause: Cause
-    flaw: Literal["stale term", "no match", "not sent"]
+    outcome: outcomes.Appended
+    cause: Cause | None
 
 
 class Installed(Struct):
@@ -215,7 +219,7 @@ class Note(Struct):
 
 Fault: TypeAlias = Acted | Rebooted | CutOff
 Election: TypeAlias = Candidacy | Lost | Won | SteppedDown
-LogChange: TypeAlias = Replicated | Overwritten | Committed | Deleted | WronglyAppended | Installed
+LogChange: TypeAlias = Replicated | Overwritten | Committed | Deleted | Appended | Installed
 Fact: TypeAlias = Fault | Election | LogChange | Missed | Answered | Halted | Note
 
 

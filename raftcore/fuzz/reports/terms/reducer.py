@@ -1,18 +1,23 @@
 """Reduces a trace to the facts of its story, in their order.
 
 Faults, changes of leader, departures from Raft and answers to clients are stated one by one.
-Between two of them, all that one leader does is one stretch, and so are all candidacies.
+Between two of them, all candidacies are one stretch, and so is what a leader appends, copies and
+commits. A stretch is told in that order, so it ends before a step that would be out of place in it.
 """
 
-from collections import Counter, defaultdict, deque
-from collections.abc import Sequence
-from typing import Literal
+from collections import Counter, deque
+from collections.abc import Mapping, Sequence
+from math import inf
 
+from raftcore.facts import outcomes
+from raftcore.facts.logs import has_entry, has_same_entry
+from raftcore.facts.steps import Step, step_at, step_behind
+from raftcore.facts.tallies import commits_as_raft, tally, votes
+from raftcore.facts.verdicts import verdict
 from raftcore.fuzz.reports.story import action_texts
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.elections import Elections
-from raftcore.fuzz.reports.terms.replication import Obstacles, Replication, holds, judge_commit
-from raftcore.trace.log_view import LogView
+from raftcore.fuzz.reports.terms.replication import Obstacles, Replication
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
@@ -27,12 +32,14 @@ from raftcore.vocabulary.actions import (
     TimeOut,
 )
 from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, Index, ServerId, Term
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
     Entry,
+    RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason
 
@@ -49,8 +56,7 @@ def reduce_trace(
     trace: Trace, end: int, has_details: bool, notes: Sequence[facts.Note] = ()
 ) -> list[facts.Stretch]:
     """The facts of the first `end` events. The details are answers, refusals and retries."""
-    elections = Elections(trace, end, {note.position for note in notes})
-    reducer = _Reducer(trace, end, has_details, elections)
+    reducer = _Reducer(trace, end, has_details)
     waiting_notes = deque(notes)
     for position, event in enumerate(trace[:end]):
         reducer.position = position
@@ -67,34 +73,35 @@ def reduce_trace(
 class _Reducer:
     """Turns events into stretches of facts. `position` is that of the current event."""
 
-    def __init__(self, trace: Trace, end: int, has_details: bool, elections: Elections) -> None:
+    def __init__(self, trace: Trace, end: int, has_details: bool) -> None:
         self.position = 0
         self.stretches: list[facts.Stretch] = []
         self._trace = trace
         self._has_details = has_details
         self._action_texts = dict(action_texts(trace))
-        self._elections = elections
+        self._elections = Elections(trace, end)
         self._last_changes = {
             event.server: position
             for position, event in enumerate(trace[:end])
             if type(event) is ev.EntriesAppended
         }
-        self._replications: dict[ServerId, Replication] = {}
+        self._replications: dict[tuple[ServerId, Term], Replication] = {}
         self._candidacies: dict[int, facts.Candidacy] = {}
+        self._last_refusal = 0
+        """The position of the latest vote that was refused in a lost election."""
         self._told_obstacles: Obstacles = set()
+        self._told_message_id = 0
         self._committed: dict[Index, Entry] = {}
-        self._send_counts: Counter[tuple[ClientId, int]] = Counter()
+        self._last_commit: tuple[Term, Index] = (0, 0)
         self._first_entries: dict[tuple[ClientId, int], tuple[Index, Term]] = {}
-        self._delivery: ev.MessageDelivered | None = None
-        self._unhandled_by: Address | None = None
-        """The target of `_delivery`, until it has done something."""
+        self._originals: dict[int, int] = {}
+        """The id of each client's request that the network has duplicated, by that of the copy."""
+        self._attempts: dict[tuple[ClientId, int], float] = {}
+        """The id of each command's latest request that was appended; infinite if unknown."""
         self._latest_ids: dict[tuple[Address, Address], int] = {}
-        self._term_sources: dict[tuple[Address, Term], set[Address]] = defaultdict(set)
-        """Who has sent each server a message with each term."""
-        self._reply_logs: dict[int, LogView] = {}
-        """The log of the sender of each confirmation, by the id of the message."""
-        self._confirmed_logs: dict[ServerId, dict[ServerId, LogView | None]] = defaultdict(dict)
-        self._answer_positions: dict[int, int] = {}
+        self._confirmations: dict[tuple[Address, Address], int] = {}
+        """The position at which each follower's farthest confirmation reached each leader."""
+        self._answer_positions: dict[tuple[Address | None, Address], int] = {}
         self._cut_positions: dict[ServerId | None, int] = {}
         self._acted_ms: float | None = None
 
@@ -104,7 +111,6 @@ class _Reducer:
         return self._trace.view_after(self.position)
 
     def take(self, event: ev.Event) -> None:
-        self._check_for_waiting_messages(event)
         match event:
             case ev.Acted(action=action) if self.position in self._action_texts:
                 self._acted_ms = event.at_ms
@@ -120,24 +126,14 @@ class _Reducer:
                 self.state(event)
             case ev.RoleChanged():
                 self._take_role(event)
-            case ev.MessageSent(message=ClientRequest() as request, copy_of=0):
-                self._send_counts[event.source, request.sequence_num] += 1
+            case ev.MessageSent(message=ClientRequest()) if event.copy_of:
+                self._originals[event.id] = self._originals.get(event.copy_of, event.copy_of)
             case ev.MessageSent(message=ClientReply()):
-                self._answer_positions[event.id] = self.position
-            case ev.MessageSent(message=AppendEntriesReply(success=True)):
-                sender = self._view.servers[event.source]
-                if not sender.node:  # Another Raft may report its log only after it has replied.
-                    self._reply_logs[event.id] = sender.log
-            case ev.ProgressChanged():
-                self._note_progress(event)
+                self._answer_positions[event.source, event.target] = self.position
+            case ev.MessageSent(message=RequestVoteReply(vote_granted=False), copy_of=0):
+                self._note_refused_vote(event.target)
             case ev.MessageDelivered():
-                self._term_sources[event.target, getattr(event.message, "term", 0)].add(
-                    event.source
-                )
-                self._delivery = event
-                self._unhandled_by = event.target
-                link = event.source, event.target
-                self._latest_ids[link] = max(event.id, self._latest_ids.get(link, 0))
+                self._note_delivery(event)
             case ev.MessageDropped():
                 self._note_failure(event.source, event.target, event.message, event.reason)
             case ev.Completed() if self._has_details and event.ok is not None:
@@ -157,11 +153,9 @@ class _Reducer:
             if stated:
                 stretches.append(facts.Stretch(replication.start, replication.end, stated))
         if self._candidacies:
-            candidacies = self._candidacies.values()
-            losses = [candidacy for candidacy in candidacies if candidacy.outcome == "lost"]
-            stated = [facts.Lost(losses)] if losses else []
-            stated += [candidacy for candidacy in candidacies if candidacy.outcome != "lost"]
-            stretches.append(facts.Stretch(min(self._candidacies), max(self._candidacies), stated))
+            stated = self._elections.merged(self._candidacies.values())
+            end = max(self._last_refusal, *self._candidacies)
+            stretches.append(facts.Stretch(min(self._candidacies), end, stated))
         self.stretches += sorted(stretches, key=lambda stretch: stretch.start)
         self._replications = {}
         self._candidacies = {}
@@ -198,14 +192,20 @@ class _Reducer:
                 creation.outsiders.append(event.target)
 
     def _take_role(self, event: ev.RoleChanged) -> None:
-        server = self._view.servers[event.server]
-        if server.role is LEADER:
-            self.state(self._step_down(server, event))
+        if self._view.servers[event.server].role is LEADER:
+            outcome = outcomes.step_down_at(self._trace, self.position)
+            tells_election = self._withdraw_start_of_win(outcome.source, event.term)
+            self.state(facts.SteppedDown(outcome, tells_election))
         if self.position in self._elections.candidacies:
             self._candidacies[self.position] = self._elections.candidacies[self.position]
         elif event.role is LEADER:
+            win = self._elections.wins[self.position]
+            term, index = self._last_commit
+            log = self._view.servers[event.server].log
+            if 0 < term < event.term and not has_entry(log, index, self._committed[index].term):
+                win.lacked_index = index
             self._withdraw_start_of_win(event.server, event.term)
-            self.state(self._elections.wins[self.position])
+            self.state(win)
             self._told_obstacles.clear()
 
     def _withdraw_start_of_win(self, name: Address | None, term: Term) -> bool:
@@ -218,162 +218,164 @@ class _Reducer:
                 return True
         return False
 
-    def _step_down(self, leader: ServerView, event: ev.RoleChanged) -> facts.SteppedDown:
-        delivery = self._delivery_behind(event)
-        fact = facts.SteppedDown(leader.id, event.term, delivery.source if delivery else None)
-        sources = self._term_sources[leader.id, event.term]
-        if not delivery and len(sources) == 1:
-            [fact.source] = sources
-        is_voter = leader.id in leader.configuration.all_voters
-        if event.term > leader.current_term:
-            tells_start = self._withdraw_start_of_win(fact.source, event.term)
-            fact.reason = "election" if tells_start else "later term"
-        elif not is_voter and leader.configuration_index <= leader.commit_index:
-            fact.reason = "removed"
-        elif self._view.config.check_quorum and not leader.node:
-            fact.reason = "no majority"
-        return fact
+    def _note_refused_vote(self, name: ServerId) -> None:
+        server = self._trace.view_after(self.position + 1).servers[name]
+        for candidacy in reversed(self._candidacies.values()):
+            if candidacy.server == name:
+                refusers = list(votes(server).refused)
+                if (
+                    candidacy.outcome == "lost"
+                    and candidacy.term == server.current_term
+                    and refusers
+                ):
+                    candidacy.refusers = refusers
+                    self._last_refusal = self.position
+                return
 
     # ---- messages
 
-    def _check_for_waiting_messages(self, event: ev.Event) -> None:
-        """Forget the delivery if it had to wait for a sync, since others may have waited too."""
-        if isinstance(event, ev.ServerEvent) and event.server == self._unhandled_by:
-            self._unhandled_by = None
-            if isinstance(event, ev.Synced):
-                self._delivery = None
+    def _note_delivery(self, event: ev.MessageDelivered) -> None:
+        link = event.source, event.target
+        self._latest_ids[link] = max(event.id, self._latest_ids.get(link, 0))
+        if isinstance(event.message, AppendEntriesReply):
+            before = self._view.servers[event.target].confirmed
+            if (
+                self._trace.view_after(self.position + 1).servers[event.target].confirmed
+                is not before
+            ):
+                self._confirmations[link] = self.position
 
     def _answer(self, event: ev.Completed) -> facts.Answered:
         route = self._trace.view_after(self.position + 1).routes.get(event.client)
         name = route.answered_by if route else None
         if name and not self._view.servers[name].alive:
             return facts.Answered(event, name, "its crash")
-        sent_position = self.position
-        if self._delivery and self._delivery.target == event.client:
-            sent_position = self._answer_positions.get(self._delivery.id, sent_position)
+        sent_position = self._answer_positions.get((name, event.client), self.position)
         predates_cut = sent_position < self._cut_positions.get(name, 0)
         return facts.Answered(event, name, "the partition" if predates_cut else None)
-
-    def _note_progress(self, event: ev.ProgressChanged) -> None:
-        progress = self._view.servers[event.server].progress.get(event.follower)
-        if not progress or progress.match_index != event.match_index:
-            delivery = self._delivery_behind(event)
-            log = None
-            if delivery and delivery.source == event.follower:
-                log = self._reply_logs.get(delivery.id)
-            self._confirmed_logs[event.server][event.follower] = log
 
     def _note_failure(
         self, source: Address, target: Address, message: object, reason: Reason
     ) -> None:
         """Note that a message had no effect, if it had entries."""
         if isinstance(message, AppendEntries) and message.entries:
-            replication = self._replication_of(source)
+            replication = self._replication_of(source, message.term)
             replication.dropped[target] = reason
             replication.offer(message.prev_log_index + 1, message.entries)
 
-    def _delivery_behind(self, event: ev.ServerEvent) -> ev.MessageDelivered | None:
-        delivery = self._delivery
-        if delivery and (delivery.at_ms, delivery.target) == (event.at_ms, event.server):
-            return delivery
-        return None
-
-    def _cause_of(self, event: ev.ServerEvent) -> facts.Cause | None:
-        delivery = self._delivery_behind(event)
+    def _tell_cause(self, step: Step) -> facts.Cause | None:
+        delivery = step.delivery
         if not delivery or not isinstance(delivery.message, AppendEntries | AppendEntriesReply):
             return None
-        servers = self._view.servers
+        is_told = delivery.id == self._told_message_id
+        self._told_message_id = delivery.id
         return facts.Cause(
             delivery.source,
             delivery.message,
             is_late=delivery.id < self._latest_ids[delivery.source, delivery.target],
-            is_stale=delivery.message.term < servers[event.server].current_term,
-            predates_crash=not servers[delivery.source].alive,
+            is_stale=delivery.message.term < step.before.current_term,
+            predates_crash=not self._view.servers[delivery.source].alive,
+            is_told=is_told,
         )
 
     # ---- logs
 
-    def _replication_of(self, leader: ServerId) -> Replication:
-        replication = self._replications.setdefault(leader, Replication(leader, self.position))
-        replication.end = self.position
-        return replication
+    def _replication_of(
+        self, leader: ServerId, term: Term, is_new_topic: bool = False
+    ) -> Replication:
+        """The leader's stretch. After a commit, only a story without details goes on with it."""
+        earlier = self._replications.get((leader, term))
+        if earlier and earlier.commit and (self._has_details or is_new_topic):
+            self.end_stretches()
+        if (leader, term) not in self._replications:
+            self._replications[leader, term] = Replication(leader, term, self.position)
+        self._replications[leader, term].end = self.position
+        return self._replications[leader, term]
+
+    def _end_repairs(self) -> None:
+        """End the stretches if a follower has deleted entries, which is a topic of its own."""
+        if any(replication.deleted for replication in self._replications.values()):
+            self.end_stretches()
 
     def _take_log_event(self, event: ev.ServerEvent) -> None:
         server = self._view.servers[event.server]
         match event:
-            case ev.EntriesAppended() if event.entries:
-                self._note_entries(server, event)
-            case ev.AppendRefused(reason=Reason.STALE_TERM):
-                if cause := self._cause_of(event):
-                    self._note_failure(cause.source, server.id, cause.message, event.reason)
-            case ev.AppendRefused() if self._has_details:
-                if self._last_changes.get(server.id, 0) < self.position:
-                    cause = self._cause_of(event)
-                    request = cause.message if cause else None
-                    is_gap = isinstance(request, AppendEntries) and not holds(
-                        server.log, request.prev_log_index, request.prev_log_term
-                    )
-                    reason = Reason.LOG_GAP if is_gap else Reason.REFUSED
-                    self._replication_of(event.leader).dropped[server.id] = reason
+            case ev.EntriesAppended():
+                if append := outcomes.append_at(self._trace, self.position):
+                    self._note_entries(server, append)
+            case ev.AppendRefused():
+                self._note_refusal(event, step_at(self._trace, self.position))
             case ev.SnapshotInstalled():
                 self.state(facts.Installed(server.id, event.last_included_index, server.leader))
             case ev.LogTruncated():
-                self._note_deletion(server, event)
+                if deletion := outcomes.deletion_at(self._trace, self.position):
+                    self._note_deletion(server, deletion)
             case ev.Committed():
                 self._note_commit(server, event)
 
-    def _note_entries(self, server: ServerView, event: ev.EntriesAppended) -> None:
-        entries = dict(enumerate(event.entries, event.first_index))
-        cause = self._cause_of(event)
-        leader = server.id if server.role is LEADER else server.leader or server.id
-        unsent = []
-        if cause and isinstance(cause.message, AppendEntries):
-            leader = cause.source
-            if flaw := _flaw_in_accepting(cause.message, server):
-                term = server.current_term
-                self.state(facts.WronglyAppended(server.id, term, list(entries), cause, flaw))
-                return
-            last_sent_index = cause.message.prev_log_index + len(cause.message.entries)
-            unsent = [index for index in entries if index > last_sent_index]
-            entries = {index: entry for index, entry in entries.items() if index <= last_sent_index}
-        replication = self._replication_of(leader)
-        replication.offer(event.first_index, entries.values())
-        if leader == server.id:
-            replication.appended.update(entries)
-            self._note_repeats(replication, entries)
-        elif entries:
-            replication.copied[server.id].extend(entries)
-        if cause and unsent:
-            term = server.current_term
-            self.state(facts.WronglyAppended(server.id, term, unsent, cause, "not sent"))
+    def _note_refusal(self, event: ev.AppendRefused, step: Step) -> None:
+        request = step.message
+        if not isinstance(request, AppendEntries) or _has_event(step, ev.Committed):
+            return  # A commit tells the refusal with it.
+        reason = verdict(step.before, request).reason
+        if reason is Reason.STALE_TERM:
+            self._note_failure(event.leader, event.server, request, reason)
+        elif self._has_details and self._last_changes.get(event.server, 0) < self.position:
+            replication = self._replication_of(event.leader, request.term)
+            replication.dropped[event.server] = Reason.LOG_GAP if reason else Reason.REFUSED
 
-    def _note_repeats(self, replication: Replication, entries: dict[Index, Entry]) -> None:
+    def _note_entries(self, server: ServerView, append: outcomes.Appended) -> None:
+        entries = append.entries
+        leader = append.source
+        if not append.step.cause and not leader and server.leader:
+            # Where the message is unknown, the entries are a copy if its leader has them.
+            leaders_log = self._view.servers[server.leader].log
+            if has_same_entry(leaders_log, append.step.after.log, max(entries)):
+                leader = server.leader
+        if not leader or append.refusal or append.unsent:
+            self.state(facts.Appended(append, self._tell_cause(append.step)))
+            return
+        if leader == server.id:
+            self._end_repairs()
+            is_change = any(isinstance(entry.command, Configuration) for entry in entries.values())
+            replication = self._replication_of(leader, server.current_term, is_change)
+            replication.appended.update(entries)
+            self._note_repeats(replication, entries, append.step)
+        else:
+            replication = self._replication_of(leader, server.current_term)
+            replication.copied[server.id].extend(entries)
+        replication.offer(min(entries), entries.values())
+
+    def _note_repeats(
+        self, replication: Replication, entries: Mapping[Index, Entry], step: Step
+    ) -> None:
+        delivery = step.delivery
+        attempt = self._originals.get(delivery.id, delivery.id) if delivery else inf
         for index, entry in entries.items():
             request = entry.client_id, entry.sequence_num
             if request in self._first_entries:
-                is_retry = self._send_counts[request] > 1
+                is_retry = self._attempts[request] < attempt < inf
                 replication.repeats[index] = facts.Repeat(*self._first_entries[request], is_retry)
             elif entry.client_id:
                 self._first_entries[request] = index, entry.term
+            self._attempts[request] = max(attempt, self._attempts.get(request, 0))
 
-    def _note_deletion(self, server: ServerView, event: ev.LogTruncated) -> None:
-        log = server.log
-        indexes = range(max(event.last_index, log.base_index) + 1, log.last_index + 1)
-        if not indexes:
-            return
-        lost = [index for index in indexes if self._committed.get(index) == log[index]]
-        cause = self._cause_of(event)
-        if not cause or cause.is_late or not _must_delete(server, indexes[0], cause.message):
+    def _note_deletion(self, server: ServerView, deletion: outcomes.Deleted) -> None:
+        indexes = deletion.indexes
+        lost = [index for index in indexes if self._committed.get(index) == server.log[index]]
+        delivery = deletion.step.delivery
+        if not delivery or not deletion.is_conflict:
+            cause = self._tell_cause(deletion.step)
             is_unconfirmed = cause is not None and _awaits_reply(
                 self._view, cause, server, indexes[0]
             )
-            self.state(
-                facts.Deleted(server.id, indexes, cause, lost, server.commit_index, is_unconfirmed)
-            )
+            self.state(facts.Deleted(deletion, cause, lost, is_unconfirmed))
             return
-        if self._replications.keys() - {cause.source}:
-            self.end_stretches()
-        replication = self._replication_of(cause.source)
+        key = delivery.source, server.current_term
+        for other_key, replication in list(self._replications.items()):
+            if other_key != key or server.id in replication.copied:
+                self.end_stretches()
+        replication = self._replication_of(*key, is_new_topic=True)
         replication.deleted[server.id].extend(indexes)
         replication.lost.update(lost)
         if indexes[0] <= server.last_applied:
@@ -384,23 +386,58 @@ class _Reducer:
         first_index = max(server.commit_index, server.log.base_index) + 1
         entries = enumerate(server.log.window(first_index, event.index), first_index)
         news = {index: entry for index, entry in entries if self._committed.get(index) != entry}
-        if not news:
+        outcome = outcomes.commit_at(self._trace, self.position) if news else None
+        if not outcome:
             return
-        confirmed_logs = self._confirmed_logs[server.id]
-        commit = judge_commit(self._view, server.id, news, self._cause_of(event), confirmed_logs)
+        commit = self._judge_commit(server, outcome, range(min(news), outcome.indexes.stop))
         if rivals := news.keys() & self._committed.keys():
             commit.replaced = news[min(rivals)], self._committed[min(rivals)]
         self._committed.update(news)
-        has_flaw = commit.replaced or commit.only_holders or commit.earlier_term
-        if has_flaw or commit.lacks_majority or server.role is not LEADER:
+        self._last_commit = server.current_term, max(news)
+        lacks_majority = commit.confirmations and not commit.confirmations.is_met
+        has_flaw = commit.replaced or commit.only_holders or commit.earlier_term or commit.lackers
+        if has_flaw or lacks_majority or server.role is not LEADER:
+            commit.cause = self._tell_cause(outcome.step)
             self.state(commit)
-            return
-        earlier_commit = self._replication_of(server.id).commit
-        if earlier_commit and earlier_commit.configuration != commit.configuration:
-            self.end_stretches()  # Each configuration has its own majority.
-        elif earlier_commit:
-            commit.indexes = earlier_commit.indexes + commit.indexes
-        self._replication_of(server.id).commit = commit
+        else:
+            self._end_repairs()
+            self._replication_of(server.id, server.current_term).add_commit(commit)
+
+    def _judge_commit(
+        self, server: ServerView, outcome: outcomes.Committed, indexes: range
+    ) -> facts.Committed:
+        commit = facts.Committed(server.id, indexes, earlier_term=outcome.earlier_term)
+        commit.is_refused = _has_event(outcome.step, ev.AppendRefused)
+        if not tally(server.configuration, outcome.holders).is_met:
+            commit.only_holders = outcome.holders
+        confirmations = outcome.confirmations
+        # Another Raft may confirm entries with messages that the lab can't read.
+        if not confirmations or (server.node and not confirmations.is_met):
+            return commit
+        commit.confirmations = confirmations
+        commit.is_by_majority = confirmations.is_met and commits_as_raft(self._view, server)
+        names = confirmations.counted_voters
+        commit.down = [name for name in names if not self._view.servers[name].alive]
+        for name in names:
+            if name not in outcome.holders:
+                commit.lackers[name] = self._had_entry(name, server, indexes[-1])
+        if not confirmations.is_met:
+            commit.miscounts = {
+                name: server.progress[name].match_index for name in outcome.miscounted
+            }
+        return commit
+
+    def _had_entry(self, follower: ServerId, leader: ServerView, index: Index) -> bool | None:
+        """Whether the follower had the leader's entry when it confirmed it; None if unknown."""
+        position = self._confirmations.get((follower, leader.id))
+        step = step_behind(self._trace, position) if position else None
+        if not step or step.after.node:  # Another Raft may report its log only after its reply.
+            return None
+        return has_same_entry(step.after.log, leader.log, index)
+
+
+def _has_event(step: Step, kind: type[ev.Event]) -> bool:
+    return any(type(event) is kind for event in step.events)
 
 
 def _network_change(view: ClusterView, action: Action, text: str) -> facts.Fact:
@@ -440,22 +477,3 @@ def _awaits_reply(
     if not progress or follower.log.term_at(index) != request.term:
         return False
     return progress.next_index == index == request.prev_log_index + 1
-
-
-def _must_delete(follower: ServerView, index: Index, message: object) -> bool:
-    """Whether Raft accepts the message, and it conflicts with the log at this index (§5.3)."""
-    if not isinstance(message, AppendEntries) or _flaw_in_accepting(message, follower):
-        return False
-    entries = dict(enumerate(message.entries, message.prev_log_index + 1))
-    return index in entries and entries[index].term != follower.log.term_at(index)
-
-
-def _flaw_in_accepting(
-    request: AppendEntries, follower: ServerView
-) -> Literal["stale term", "no match"] | None:
-    """Why Raft would refuse this request (Figure 2, steps 1 and 2), if it would."""
-    if request.term < follower.current_term:
-        return "stale term"
-    if not holds(follower.log, request.prev_log_index, request.prev_log_term):
-        return "no match"
-    return None

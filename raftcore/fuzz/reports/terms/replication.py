@@ -1,15 +1,14 @@
 """The facts of what one leader appends, copies and commits while nothing else happens."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 
 from raftcore._support.natural_order import sorted_naturally
+from raftcore.facts.logs import has_entry
 from raftcore.fuzz.reports.terms import facts
-from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 
 Obstacles = set[tuple[ServerId, ServerId, Reason]]
@@ -17,7 +16,7 @@ Obstacles = set[tuple[ServerId, ServerId, Reason]]
 
 
 class Replication:
-    """A stretch of one leader's work. Most attributes are the fields of its facts.
+    """A stretch of one leader's work in one term. Most attributes are the fields of its facts.
 
     Attributes:
         start, end: The positions of its first and last event in the trace.
@@ -25,8 +24,9 @@ class Replication:
         dropped: Why a message with entries did not reach a follower, or was refused for good.
     """
 
-    def __init__(self, leader: ServerId, position: int) -> None:
+    def __init__(self, leader: ServerId, term: Term, position: int) -> None:
         self.leader = leader
+        self.term = term
         self.start = position
         self.end = position
         self.appended: dict[Index, Entry] = {}
@@ -43,9 +43,19 @@ class Replication:
         for index, entry in enumerate(entries, first_index):
             self.offered[index] = entry.term
 
+    def add_commit(self, commit: facts.Committed) -> None:
+        """Join a commit to the earlier ones, and keep only what is true of them all."""
+        if earlier := self.commit:
+            commit.indexes = range(earlier.indexes[0], commit.indexes[-1] + 1)
+            commit.is_by_majority &= earlier.is_by_majority
+            if commit.confirmations != earlier.confirmations:
+                commit.confirmations = None
+                commit.down = ()
+        self.commit = commit
+
     def reduce(self, view: ClusterView, told: Obstacles) -> Iterator[facts.Fact]:
         """The facts of the stretch, which ends in `view`. Adds its obstacles to those `told`."""
-        standing = _standing(view, self.leader)
+        standing = self._standing(view)
         appended = self.appended
         if self.deleted:  # A follower deletes after the leader appends, and before it copies.
             if appended:
@@ -68,8 +78,12 @@ class Replication:
                 reason = Reason.SERVER_DOWN
             elif (self.leader, name) in view.cut_ms:
                 reason = Reason.LINK_CUT
+            elif reason in (Reason.SERVER_DOWN, Reason.LINK_CUT):  # That fault is over.
+                reason = Reason.LOST
             missing_indexes[name] = {
-                index for index, term in self.offered.items() if not holds(server.log, index, term)
+                index
+                for index, term in self.offered.items()
+                if not has_entry(server.log, index, term)
             }
             if not reason or name == self.leader or (self.leader, name, reason) in told:
                 continue
@@ -82,69 +96,10 @@ class Replication:
             is_topic = bool(indexes) and not self.deleted and topics == {frozenset(indexes)}
             yield facts.Missed(self.leader, names, reason, indexes, bool(view.partition), is_topic)
 
-
-def _standing(view: ClusterView, name: ServerId) -> facts.Standing:
-    server = view.servers[name]
-    if not server.alive:
-        return "down"
-    if server.role is not LEADER:
-        return "stepped down"
-    return "superseded" if server.current_term < view.last_elected_term else "leads"
-
-
-def judge_commit(
-    view: ClusterView,
-    name: ServerId,
-    entries: Mapping[Index, Entry],
-    cause: facts.Cause | None,
-    confirmed_logs: Mapping[ServerId, LogView | None],
-) -> facts.Committed:
-    """Find the majority behind a commit. `view` is from just before it.
-
-    `confirmed_logs` has each follower's log when it sent the reply that set its matchIndex.
-    """
-    server = view.servers[name]
-    configuration = server.configuration
-    commit = facts.Committed(name, list(entries), configuration, cause)
-    index = max(entries)
-    term = entries[index].term
-    holders = _holders(view, index, term)
-    if not is_quorum(configuration, holders):
-        commit.only_holders = holders
-        commit.scarce_indexes = [
-            other
-            for other, entry in entries.items()
-            if _holders(view, other, entry.term) == holders
-        ]
-    if server.role is not LEADER:
-        return commit
-    if term < server.current_term:
-        commit.earlier_term = term
-    matched = {peer for peer, progress in server.progress.items() if progress.match_index >= index}
-    matched &= set(configuration.all_voters) - {name}
-    confirmers = []
-    miscounts = []
-    for peer in sorted_naturally(matched & view.servers.keys()):
-        log = confirmed_logs.get(peer)
-        had_entry = None if log is None else holds(log, index, term)
-        if peer in holders and had_entry is not False:
-            confirmers.append(peer)
-        else:
-            miscounts.append(facts.Miscount(peer, server.progress[peer].match_index, had_entry))
-    has_majority = is_quorum(configuration, {name, *confirmers})
-    if has_majority or not server.node:  # Another Raft may not report each matchIndex.
-        commit.confirmers = confirmers
-        commit.down = [peer for peer in confirmers if not view.servers[peer].alive]
-        commit.lacks_majority = not has_majority
-    if commit.lacks_majority:
-        commit.miscounts = miscounts
-    return commit
-
-
-def _holders(view: ClusterView, index: Index, term: Term) -> list[ServerId]:
-    return [server.id for server in view.servers.values() if holds(server.log, index, term)]
-
-
-def holds(log: LogView, index: Index, term: Term) -> bool:
-    """Whether the log has this entry, or a snapshot that covers its index."""
-    return index <= log.base_index or (index <= log.last_index and log.term_at(index) == term)
+    def _standing(self, view: ClusterView) -> facts.Standing:
+        server = view.servers[self.leader]
+        if not server.alive:
+            return "down"
+        if server.role is not LEADER or server.current_term != self.term:
+            return "stepped down"
+        return "superseded" if self.term < view.last_elected_term else "leads"

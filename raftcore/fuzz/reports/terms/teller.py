@@ -1,6 +1,7 @@
 """Tells a run term by term: it words the facts, and begins a chapter at each win."""
 
 from collections.abc import Sequence
+from itertools import chain
 
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.chapter import Chapter, Passage, as_sentence, describe_logs
@@ -8,7 +9,7 @@ from raftcore.fuzz.reports.terms.reducer import reduce_trace
 from raftcore.fuzz.reports.terms.wording import word
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.actions import Heal, Restart
+from raftcore.vocabulary.actions import Heal, Restart, Resume
 
 FEW_COMMANDS = 8
 
@@ -60,11 +61,19 @@ def tell_terms(
 
 
 def _passage(at_ms: float, clauses: list[str], fact: facts.Fact) -> Passage:
-    is_prelude = isinstance(fact, facts.Fault | facts.Candidacy | facts.Lost | facts.SteppedDown)
-    action = fact.action if isinstance(fact, facts.Acted) else None
-    is_repair = isinstance(fact, facts.Rebooted) or isinstance(action, Heal | Restart)
     text = " ".join(map(as_sentence, clauses))
-    return Passage(at_ms, text, is_prelude, is_repair, is_win=isinstance(fact, facts.Won))
+    match fact:
+        case facts.Won():
+            return Passage(at_ms, text, "win")
+        case facts.Answered():
+            return Passage(at_ms, text, "answer")
+        case facts.Rebooted() | facts.Acted(action=Heal() | Restart() | Resume()):
+            return Passage(at_ms, text, "repair")
+        case facts.CutOff(restores_links=True) | facts.Acted(restores_links=True):
+            return Passage(at_ms, text, "repair")
+        case facts.Acted() | facts.CutOff() | facts.Candidacy() | facts.Lost():
+            return Passage(at_ms, text, "prelude")
+    return Passage(at_ms, text)
 
 
 def _without_idle_opening(
@@ -83,11 +92,11 @@ def _without_idle_opening(
 
 
 def _is_idle(stretch: facts.Stretch, win: facts.Won, is_about_commands: bool) -> bool:
-    match stretch.facts:
-        case [facts.Lost(losses)] if not win.other_votes:
-            earlier_losses = [loss for loss in losses if loss.term != win.term]
-            return all(is_about_commands and not loss.refusers for loss in earlier_losses)
-    return False
+    losses = [fact.candidacies for fact in stretch.facts if isinstance(fact, facts.Lost)]
+    if len(losses) < len(stretch.facts) or win.other_votes:
+        return False
+    earlier_losses = [loss for loss in chain(*losses) if loss.term != win.outcome.term]
+    return all(is_about_commands and not loss.refusers for loss in earlier_losses)
 
 
 def _count_start_events(trace: Trace) -> int:

@@ -8,6 +8,7 @@ from typing import assert_never
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.checks.format import describe_entry
 from raftcore.cluster.client_calls import short_command
+from raftcore.facts.tallies import Tally
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.chapter import with_verb
 from raftcore.statemachine.display_text import key_text, value_text
@@ -15,7 +16,8 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Get
-from raftcore.vocabulary.messages import AppendEntries, Entry
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Entry
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import entries_text, join_with_and
 
@@ -33,6 +35,13 @@ STEP_DOWNS = {
     "no majority": "{server} has not heard from a majority, so it steps down",
     "unknown": "{server} steps down",
 }
+
+LACKERS = {
+    True: "{name} had confirmed entry {index} before it lost it",
+    False: "{name} did not have the leader's entry {index} when it confirmed it",
+    None: "{name} does not have the entry {index} that it has confirmed",
+}
+"""A confirmer that lacks the entry, by whether it had the entry when it replied."""
 
 
 def word(fact: facts.Fact, size: int, has_details: bool) -> str:
@@ -61,8 +70,10 @@ def word(fact: facts.Fact, size: int, has_details: bool) -> str:
         case facts.Won():
             text = _won(fact)
         case facts.SteppedDown():
-            source = fact.source or "another server"
-            text = STEP_DOWNS[fact.reason].format(server=fact.server, term=fact.term, source=source)
+            step_down = fact.outcome
+            template = STEP_DOWNS["election" if fact.tells_election else step_down.reason]
+            source = step_down.source or "another server"
+            text = template.format(server=step_down.server, term=step_down.term, source=source)
         case facts.Answered(server=name, answer=answer):
             moment = f", in a reply sent before {fact.sent_before}," if fact.sent_before else ""
             opening = f"{name} tells {answer.client}" if name else f"{answer.client} is told"
@@ -83,15 +94,9 @@ def _log_fact(fact: facts.LogChange | facts.Missed, size: int, has_details: bool
         case facts.Committed():
             text = _committed(fact)
         case facts.Deleted():
-            text = _with_cause(fact.cause, fact.server, "delete", fact.indexes)
-            text += _remark_on_loss(fact.lost, fact.indexes)
-            if fact.lost and fact.commit_index < fact.lost[0]:
-                text += f". Its own commit index is only {fact.commit_index}"
-            if fact.cause and fact.is_unconfirmed:
-                text += f". The heartbeat has prevLogIndex {fact.indexes[0] - 1}, since "
-                text += f"{fact.cause.source} still awaits the reply for entry {fact.indexes[0]}"
-        case facts.WronglyAppended():
-            text = _wrongly_appended(fact)
+            text = _deleted(fact)
+        case facts.Appended():
+            text = _appended(fact)
         case facts.Installed():
             text = f"{fact.server} installs a snapshot that ends with entry {fact.index:,}"
             if fact.leader:
@@ -135,45 +140,66 @@ def _lost(fact: facts.Lost) -> str:
         return f"{text}. None gets the vote of another server"
     most_votes = max(loss.votes for loss in losses)
     if most_votes == 1:
-        return f"{text}. None counts the vote of another server in time"
+        return f"{text}. None gets the vote of another server in time"
     return f"{text}. None gets more than {most_votes} votes"
 
 
 def _won(win: facts.Won) -> str:
-    text = f"Term {win.term}: {win.server} wins"
-    if win.voters:
-        noun = "vote" if len(win.voters) == 1 else "votes"
-        text += f" with the {noun} of {join_with_and(win.voters)}"
-    elif win.voters is not None:
+    outcome = win.outcome
+    text = f"Term {outcome.term}: {outcome.server} wins"
+    if not outcome.votes:
+        return text
+    if voters := [name for name in outcome.votes.counted_voters if name != outcome.server]:
+        text += f" with the {'vote' if len(voters) == 1 else 'votes'} of {join_with_and(voters)}"
+    else:
         text += " with its own vote"
-    flaws = list(_flaws_of_win(win))
-    if flaws:
+    if flaws := list(_flaws_of_win(win)):
         text += f", although {join_with_and(flaws)}"
-    if win.repeaters:
+    if miscounts := [_miscounted_vote(win, name) for name in outcome.refusers + outcome.nonvoters]:
+        text += f". It has also counted {join_with_and(miscounts)}"
+    if win.repeaters and not outcome.votes.is_met:
         text += f". The vote of {join_with_and(win.repeaters)} has arrived more than once"
-    if win.reused_voters:
-        text += f". {with_verb(win.reused_voters, 'has', 'have')} voted only once in this term"
+    if win.outranked:
+        terms = set(win.outranked.values())
+        their_term = f"term {min(terms)}" if len(terms) == 1 else "earlier terms"
+        text += f". Its log ends in term {win.last_term}, so it is more up to date than "
+        text += f"{'that' if len(win.outranked) == 1 else 'those'} of "
+        text += f"{join_with_and(win.outranked)}, which "
+        text += f"{'ends' if len(win.outranked) == 1 else 'end'} in {their_term}"
     return text
 
 
 def _flaws_of_win(win: facts.Won) -> Iterator[str]:
-    for voter, term in win.late_votes.items():
-        yield f"the vote of {voter} is a late one from term {term}"
+    if win.outcome.votes and not win.outcome.votes.is_met:
+        yield "that is not a majority"
+    if win.lacked_index:
+        yield f"it lacks the committed entry {win.lacked_index}"
     for voter, rival in win.other_votes.items():
         yield f"{voter} has also voted for {'itself' if rival == voter else rival} in this term"
     for voter in win.better_logs:
         yield f"the log of {voter} is more up to date"
-    if win.lacks_majority:
-        yield "that is not a majority"
+
+
+def _miscounted_vote(win: facts.Won, voter: ServerId) -> str:
+    if voter in win.late_votes:
+        return f"a vote of {voter}, a late one from term {win.late_votes[voter]}"
+    if voter in win.outcome.refusers:
+        return f"{voter}, which has refused its vote"
+    return f"{voter}, from which no vote of this term has arrived"
 
 
 def _replicated(fact: facts.Replicated, size: int, has_details: bool) -> str:
     actions = []
     if fact.appended:
         actions.append(f"appends {_range(fact.appended)}")
-        if has_details:
-            commands = map(_command, fact.appended.values(), map(fact.repeats.get, fact.appended))
-            actions[0] += f" ({', '.join(commands)})"
+        commands = [
+            _command(entry, fact.repeats.get(index))
+            for index, entry in fact.appended.items()
+            if has_details or isinstance(entry.command, Configuration)
+        ]
+        if commands:
+            opening = "" if len(commands) == len(fact.appended) else "among them a "
+            actions[0] += f" ({opening}{', '.join(commands)})"
     names_by_range = _names_by_range(fact.copied)
     copies = []
     for entries, names in names_by_range.items():
@@ -225,25 +251,20 @@ def _missed(fact: facts.Missed, size: int) -> str:
 
 
 def _committed(commit: facts.Committed) -> str:
-    cause = commit.cause
-    if cause and commit.miscounts and not (cause.is_late or cause.is_stale):
-        cause = None  # The reply is told with the matchIndex that it has set.
-    text = _with_cause(cause, commit.server, "commit", commit.indexes)
-    if commit.confirmers:
-        confirmers = with_verb(commit.confirmers, "has", "have")
-        text = f"{confirmers} confirmed {_range(commit.indexes)}, so {commit.server} commits "
-        text += f"{_pronoun(commit.indexes)} ({_share(commit)})"
-    subject = "it" if len(commit.indexes) == 1 else f"entry {commit.indexes[-1]}"
+    text = _commit_clause(commit)
+    index = commit.indexes[-1]
+    subject = "it" if len(commit.indexes) == 1 else f"entry {index}"
     if commit.only_holders:
-        is_all = commit.scarce_indexes == commit.indexes
-        subject = _pronoun(commit.indexes) if is_all else _range(commit.scarce_indexes)
         text += f", although only {with_verb(commit.only_holders, 'has', 'have')} {subject}"
-    elif commit.lacks_majority:
+    elif commit.confirmations and not commit.confirmations.is_met:
         text += f", although no majority has confirmed {subject}"
     elif commit.earlier_term:
         text += f", although {subject} is from the earlier term {commit.earlier_term}"
-    for miscount in commit.miscounts:
-        text += f". {commit.server} {_miscount(miscount, commit.indexes[-1])}"
+    for name, match_index in commit.miscounts.items():
+        text += f". {commit.server} has matchIndex {match_index} for {name}, which has not "
+        text += f"confirmed entry {index}"
+    for name, had_entry in commit.lackers.items():
+        text += f". {LACKERS[had_entry].format(name=name, index=index)}"
     if commit.replaced:
         entry, rival = commit.replaced
         text += f". That puts {_command(entry)} of term {entry.term} in place of the committed "
@@ -253,38 +274,74 @@ def _committed(commit: facts.Committed) -> str:
     return text
 
 
-def _miscount(miscount: facts.Miscount, index: Index) -> str:
-    name = miscount.follower
-    text = f"counts {name}, since its matchIndex for {name} is {miscount.match_index}"
-    if miscount.had_entry is None:
-        return text
-    moment = "before it lost" if miscount.had_entry else "when it did not have"
-    return f"{text}, from a reply that {name} sent {moment} the leader's entry {index}"
+def _commit_clause(commit: facts.Committed) -> str:
+    name = commit.server
+    entries = _range(commit.indexes)
+    cause = commit.cause
+    confirmations = commit.confirmations
+    if cause and commit.is_refused:
+        return f"{name} refuses {_message(cause)} and yet commits {entries}"
+    if not confirmations:
+        remark = ", each once a majority has confirmed it" if commit.is_by_majority else ""
+        return f"{_with_cause(cause, name, 'commit', commit.indexes)}{remark}"
+    if confirmers := [voter for voter in confirmations.counted_voters if voter != name]:
+        link = "so" if commit.is_by_majority else "and"
+        text = f"{with_verb(confirmers, 'has', 'have')} confirmed {entries}, {link} {name} commits"
+        return f"{text} {_pronoun(commit.indexes)} ({_share(confirmations)})"
+    is_notable = cause and (cause.is_late or cause.is_stale)
+    return _with_cause(cause if is_notable else None, name, "commit", commit.indexes)
 
 
-def _share(commit: facts.Committed) -> str:
+def _share(confirmations: Tally) -> str:
     """How many voters are behind a commit, such as "3 of 5"; twice for a joint configuration."""
-    names = {commit.server, *commit.confirmers}
-    groups = commit.configuration.voter_groups
-    shares = [f"{len(names.intersection(group))} of {len(group)}" for group in groups]
+    shares = [
+        f"{len(group.counted_voters)} of {len(group.voters)}" for group in confirmations.groups
+    ]
     return f"{' old and '.join(shares)} new voters" if len(shares) > 1 else f"{shares[0]} servers"
 
 
-def _wrongly_appended(fact: facts.WronglyAppended) -> str:
-    if fact.flaw == "not sent":
-        return f"{fact.server} also appends {_range(fact.indexes)}, which the message does not have"
-    text = _with_cause(fact.cause, fact.server, "append", fact.indexes)
-    request = fact.cause.message
-    if fact.flaw == "no match" and isinstance(request, AppendEntries):
-        entry = f"entry {request.prev_log_index} of term {request.prev_log_term}"
-        return f"{text}, although {fact.server} does not have the leader's {entry}"
-    return f"{text}, although {fact.server} is in term {fact.term}"
+def _deleted(fact: facts.Deleted) -> str:
+    server = fact.outcome.step.before
+    indexes = fact.outcome.indexes
+    text = _with_cause(fact.cause, server.id, "delete", indexes)
+    text += _remark_on_loss(fact.lost, indexes)
+    if fact.lost and server.commit_index < fact.lost[0]:
+        text += f". Its own commit index is only {server.commit_index}"
+    if fact.cause and fact.is_unconfirmed:
+        text += f". The heartbeat has prevLogIndex {indexes[0] - 1}, since "
+        text += f"{fact.cause.source} still awaits the reply for entry {indexes[0]}"
+    return text
+
+
+def _appended(fact: facts.Appended) -> str:
+    append = fact.outcome
+    name = append.step.server
+    text = _with_cause(fact.cause, name, "append", append.entries)
+    match append.step.message:
+        case AppendEntries() if append.refusal is Reason.STALE_TERM:
+            return f"{text}, although {name} is in term {append.step.before.current_term}"
+        case AppendEntries(prev_log_index=index, prev_log_term=term) if append.refusal:
+            return (
+                f"{text}, although {name} does not have the leader's entry {index} of term {term}"
+            )
+        case AppendEntries():
+            return f"{text}, including {_range(append.unsent)}, which the message does not have"
+        case ClientRequest():
+            commands = ", ".join(map(_command, append.entries.values()))
+            return f"{text} ({commands}), although it is not the leader"
+    return text
 
 
 def _with_cause(cause: facts.Cause | None, name: str, verb: str, indexes: Iterable[Index]) -> str:
     """A clause such as "a late heartbeat from S1 makes S2 delete entry 2"."""
     if cause is None:
         return f"{name} {verb}s {_range(indexes)}"
+    return f"{_message(cause)} makes {name} {verb} {_range(indexes)}"
+
+
+def _message(cause: facts.Cause) -> str:
+    if cause.is_told:
+        return "the same message"
     kind = "reply"
     if isinstance(cause.message, AppendEntries):
         kind = "AppendEntries" if cause.message.entries else "heartbeat"
@@ -296,7 +353,7 @@ def _with_cause(cause: facts.Cause | None, name: str, verb: str, indexes: Iterab
         sender += f", sent in term {cause.message.term},"
     elif cause.predates_crash:
         sender += ", sent before its crash,"
-    return f"{article} {kind} {sender} makes {name} {verb} {_range(indexes)}"
+    return f"{article} {kind} {sender}"
 
 
 def _remark_on_loss(lost: Collection[Index], indexes: Collection[Index]) -> str:
@@ -312,6 +369,9 @@ def _command(entry: Entry, repeat: facts.Repeat | None = None) -> str:
     if entry.command is None:
         return "no-op"
     text = describe_entry(entry).removeprefix("the ")
+    if isinstance(entry.command, Configuration) and entry.command.is_joint:
+        old_voters, new_voters = map(" ".join, entry.command.voter_groups)
+        return f"joint configuration: old voters {old_voters}, new voters {new_voters}"
     if isinstance(entry.command, Get):  # Each read in a log has the mode LOG.
         text = text.removesuffix(" LOG")
     if repeat:

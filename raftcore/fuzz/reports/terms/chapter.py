@@ -86,6 +86,8 @@ def _continues(caption: Passage, passage: Passage) -> bool:
         return passage.at_ms == caption.at_ms and passage.kind != "win"
     if passage.kind == "repair":  # The caption before it shows the fault.
         return caption.kind == "repair"
+    if passage.kind == caption.kind == "change":  # One message may change several things.
+        return passage.at_ms == caption.at_ms
     return passage.kind == "answer" or caption.kind in ("prelude", "repair")
 
 

@@ -43,7 +43,7 @@ class Elections:
                 self._unlost_terms[candidacy.server].append(candidacy.term)
 
     def merged(self, candidacies: Iterable[Candidacy]) -> list[Fact]:
-        """The candidacies in their order, with consecutive losses as one fact where that is true."""
+        """The candidacies in their order, with consecutive losses merged where that is true."""
         stated: list[Fact] = []
         names: set[ServerId] = set()
         first = last = 0

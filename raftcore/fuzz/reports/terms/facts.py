@@ -161,7 +161,7 @@ class Committed(Struct):
         miscounts: A departure: the matchIndex of each follower that counts without a confirmation.
         only_holders: A departure: the servers that have the last entry, if they are too few.
         earlier_term: A departure: the last entry's term, if it is older than the leader's.
-        replaced: A departure: the new entry, and the one that was committed at its index.
+        replaced: A departure: an index, the new entry, and the one that was committed there.
         is_refused: A departure: whether the server refuses the message that makes it commit.
     """
 
@@ -175,7 +175,7 @@ class Committed(Struct):
     miscounts: dict[ServerId, Index] = {}
     only_holders: Names = ()
     earlier_term: Term = 0
-    replaced: tuple[Entry, Entry] | None = None
+    replaced: tuple[Index, Entry, Entry] | None = None
     is_refused: bool = False
 
 

@@ -391,7 +391,7 @@ class _Reducer:
             return
         commit = self._judge_commit(server, outcome, range(min(news), outcome.indexes.stop))
         if rivals := news.keys() & self._committed.keys():
-            commit.replaced = news[min(rivals)], self._committed[min(rivals)]
+            commit.replaced = min(rivals), news[min(rivals)], self._committed[min(rivals)]
         self._committed.update(news)
         self._last_commit = server.current_term, max(news)
         lacks_majority = commit.confirmations and not commit.confirmations.is_met

@@ -73,6 +73,8 @@ def _passage(at_ms: float, clauses: list[str], fact: facts.Fact) -> Passage:
             return Passage(at_ms, text, "repair")
         case facts.Acted() | facts.CutOff() | facts.Candidacy() | facts.Lost():
             return Passage(at_ms, text, "prelude")
+        case facts.SteppedDown(tells_election=True):
+            return Passage(at_ms, text, "prelude")
     return Passage(at_ms, text)
 
 

@@ -184,7 +184,7 @@ def _miscounted_vote(win: facts.Won, voter: ServerId) -> str:
     if voter in win.late_votes:
         return f"a vote of {voter}, a late one from term {win.late_votes[voter]}"
     if voter in win.outcome.refusers:
-        return f"{voter}, which has refused its vote"
+        return f"the refusal of {voter}"
     return f"{voter}, from which no vote of this term has arrived"
 
 
@@ -266,8 +266,9 @@ def _committed(commit: facts.Committed) -> str:
     for name, had_entry in commit.lackers.items():
         text += f". {LACKERS[had_entry].format(name=name, index=index)}"
     if commit.replaced:
-        entry, rival = commit.replaced
-        text += f". That puts {_command(entry)} of term {entry.term} in place of the committed "
+        place, entry, rival = commit.replaced
+        text += ". That" if len(commit.indexes) == 1 else f". At index {place}, that"
+        text += f" puts {_command(entry)} of term {entry.term} in place of the committed "
         text += f"{_command(rival)} of term {rival.term}"
     if commit.down:
         text += f". {join_with_and(commit.down)} had replied before crashing"
@@ -325,7 +326,10 @@ def _appended(fact: facts.Appended) -> str:
                 f"{text}, although {name} does not have the leader's entry {index} of term {term}"
             )
         case AppendEntries():
-            return f"{text}, including {_range(append.unsent)}, which the message does not have"
+            if sent := append.entries.keys() - append.unsent:
+                text = _with_cause(fact.cause, name, "append", sent)
+                text += f". {name} also appends {_range(append.unsent)}"
+            return f"{text}, which the message does not have"
         case ClientRequest():
             commands = ", ".join(map(_command, append.entries.values()))
             return f"{text} ({commands}), although it is not the leader"

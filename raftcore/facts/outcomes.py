@@ -107,12 +107,15 @@ def win_at(trace: Trace, position: int) -> Won:
     event, _, candidate = _event_at(trace, position, ev.RoleChanged)
     if not candidate.reports_role:
         return Won(candidate.id, event.term)
-    votes = tallies.votes(candidate)
-    arrived = votes.arrived.counted_voters
-    others = [name for name in votes.counted.counted_voters if name not in arrived]
-    refusers = tuple(name for name in others if name in candidate.replies)
-    nonvoters = tuple(name for name in others if name not in refusers)
-    return Won(candidate.id, event.term, votes.arrived, refusers, nonvoters)
+    votes = tallies.arrived_votes(candidate)
+    voters = candidate.configuration.all_voters
+    others = [
+        name for name in candidate.votes if name in voters and name not in votes.counted_voters
+    ]
+    replies = () if tallies.seeks_pre_votes(candidate) else candidate.replies
+    refusers = tuple(name for name in others if name in replies)
+    nonvoters = tuple(name for name in others if name not in replies)
+    return Won(candidate.id, event.term, votes, refusers, nonvoters)
 
 
 def step_down_at(trace: Trace, position: int) -> SteppedDown:

@@ -7,11 +7,11 @@ from collections.abc import Iterable
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.facts import outcomes
 from raftcore.facts.logs import has_same_entry
-from raftcore.facts.tallies import tally, votes
+from raftcore.facts.tallies import arrived_votes, seeks_pre_votes, tally, votes
 from raftcore.fuzz.reports.terms.facts import Candidacy, Fact, Lost, Won
 from raftcore.trace.log_view import LogView
 from raftcore.trace.trace import Trace
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId, Term
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
@@ -85,7 +85,7 @@ class Elections:
                 server = self._trace.view_after(position + 1).servers[event.target]
                 candidacy = self._latest.get((server.id, server.current_term))
                 if candidacy and server.role is CANDIDATE:
-                    candidacy.votes = len(votes(server).arrived.counted_voters)
+                    candidacy.votes = len(arrived_votes(server).counted_voters)
 
     def _win(self, position: int) -> Won:
         outcome = outcomes.win_at(self._trace, position)
@@ -115,4 +115,9 @@ def _can_still_win(candidacy: Candidacy, view: ClusterView) -> bool:
     server = view.servers[candidacy.server]
     if server.role is not CANDIDATE or server.current_term != candidacy.term:
         return False
-    return tally(server.configuration, view.servers.keys() - votes(server).refused.keys()).is_met
+    return tally(server.configuration, view.servers.keys() - refusers_of(server)).is_met
+
+
+def refusers_of(candidate: ServerView) -> list[ServerId]:
+    """The servers that have refused their votes in its present election, as far as is known."""
+    return [] if seeks_pre_votes(candidate) else list(votes(candidate).refused)

@@ -12,11 +12,11 @@ from math import inf
 from raftcore.facts import outcomes
 from raftcore.facts.logs import has_entry, has_same_entry
 from raftcore.facts.steps import Step, step_at, step_behind
-from raftcore.facts.tallies import commits_as_raft, tally, votes
+from raftcore.facts.tallies import commits_as_raft, tally
 from raftcore.facts.verdicts import verdict
 from raftcore.fuzz.reports.story import action_texts
 from raftcore.fuzz.reports.terms import facts
-from raftcore.fuzz.reports.terms.elections import Elections
+from raftcore.fuzz.reports.terms.elections import Elections, refusers_of
 from raftcore.fuzz.reports.terms.replication import Obstacles, Replication
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
@@ -220,17 +220,11 @@ class _Reducer:
 
     def _note_refused_vote(self, name: ServerId) -> None:
         server = self._trace.view_after(self.position + 1).servers[name]
-        for candidacy in reversed(self._candidacies.values()):
-            if candidacy.server == name:
-                refusers = list(votes(server).refused)
-                if (
-                    candidacy.outcome == "lost"
-                    and candidacy.term == server.current_term
-                    and refusers
-                ):
-                    candidacy.refusers = refusers
-                    self._last_refusal = self.position
-                return
+        own = (other for other in reversed(self._candidacies.values()) if other.server == name)
+        candidacy = next(own, None)
+        if candidacy and candidacy.outcome == "lost" and (refusers := refusers_of(server)):
+            candidacy.refusers = refusers
+            self._last_refusal = self.position
 
     # ---- messages
 
@@ -259,9 +253,7 @@ class _Reducer:
     ) -> None:
         """Note that a message had no effect, if it had entries."""
         if isinstance(message, AppendEntries) and message.entries:
-            replication = self._replication_of(source, message.term)
-            replication.dropped[target] = reason
-            replication.offer(message.prev_log_index + 1, message.entries)
+            self._replication_of(source, message.term).add_failure(target, message, reason)
 
     def _tell_cause(self, step: Step) -> facts.Cause | None:
         delivery = step.delivery
@@ -321,8 +313,8 @@ class _Reducer:
         if reason is Reason.STALE_TERM:
             self._note_failure(event.leader, event.server, request, reason)
         elif self._has_details and self._last_changes.get(event.server, 0) < self.position:
-            replication = self._replication_of(event.leader, request.term)
-            replication.dropped[event.server] = Reason.LOG_GAP if reason else Reason.REFUSED
+            reason = Reason.LOG_GAP if reason else Reason.REFUSED
+            self._replication_of(event.leader, request.term).failures[event.server] = reason, set()
 
     def _note_entries(self, server: ServerView, append: outcomes.Appended) -> None:
         entries = append.entries

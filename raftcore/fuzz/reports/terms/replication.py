@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.facts.logs import has_entry
 from raftcore.fuzz.reports.terms import facts
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
-from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.messages import AppendEntries, Entry
 from raftcore.vocabulary.reasons import Reason
 
 Obstacles = set[tuple[ServerId, ServerId, Reason]]
@@ -21,7 +21,7 @@ class Replication:
     Attributes:
         start, end: The positions of its first and last event in the trace.
         offered: The indexes and terms of the entries that it has appended, copied or sent in vain.
-        dropped: Why a message with entries did not reach a follower, or was refused for good.
+        failures: Why a follower's latest messages had no effect, and the indexes of their entries.
     """
 
     def __init__(self, leader: ServerId, term: Term, position: int) -> None:
@@ -36,12 +36,19 @@ class Replication:
         self.deleted: dict[ServerId, list[Index]] = defaultdict(list)
         self.lost: set[Index] = set()
         self.outdated_stores: set[ServerId] = set()
-        self.dropped: dict[ServerId, Reason] = {}
+        self.failures: dict[ServerId, tuple[Reason, set[Index]]] = {}
         self.commit: facts.Committed | None = None
 
     def offer(self, first_index: Index, entries: Iterable[Entry]) -> None:
         for index, entry in enumerate(entries, first_index):
             self.offered[index] = entry.term
+
+    def add_failure(self, follower: ServerId, request: AppendEntries, reason: Reason) -> None:
+        if follower not in self.failures or self.failures[follower][0] is not reason:
+            self.failures[follower] = reason, set()
+        first_index = request.prev_log_index + 1
+        self.failures[follower][1].update(range(first_index, first_index + len(request.entries)))
+        self.offer(first_index, request.entries)
 
     def add_commit(self, commit: facts.Committed) -> None:
         """Join a commit to the earlier ones, and keep only what is true of them all."""
@@ -73,28 +80,36 @@ class Replication:
         missing_indexes = {}
         names_by_reason = defaultdict(list)
         for name, server in view.servers.items():
-            reason = self.dropped.get(name)
-            if not server.alive:
-                reason = Reason.SERVER_DOWN
-            elif (self.leader, name) in view.cut_ms:
-                reason = Reason.LINK_CUT
-            elif reason in (Reason.SERVER_DOWN, Reason.LINK_CUT):  # That fault is over.
-                reason = Reason.LOST
-            missing_indexes[name] = {
-                index
-                for index, term in self.offered.items()
-                if not has_entry(server.log, index, term)
-            }
+            reason, indexes = self._obstacle(view, server)
             if not reason or name == self.leader or (self.leader, name, reason) in told:
                 continue
+            missing_indexes[name] = {
+                index for index in indexes if not has_entry(server.log, index, self.offered[index])
+            }
             if missing_indexes[name] or reason in (Reason.REFUSED, Reason.LOG_GAP):
                 names_by_reason[reason].append(name)
                 told.add((self.leader, name, reason))
         for reason, names in names_by_reason.items():
-            indexes = set.intersection(*(missing_indexes[name] for name in names))
+            lacked = set.intersection(*(missing_indexes[name] for name in names))
             topics = {frozenset(part) for part in (self.appended, *self.copied.values())}
-            is_topic = bool(indexes) and not self.deleted and topics == {frozenset(indexes)}
-            yield facts.Missed(self.leader, names, reason, indexes, bool(view.partition), is_topic)
+            is_topic = bool(lacked) and not self.deleted and topics == {frozenset(lacked)}
+            sides = view.partition.groups if view.partition else ()
+            is_partitioned = all(
+                any((self.leader in side) != (name in side) for side in sides) for name in names
+            )
+            yield facts.Missed(self.leader, names, reason, lacked, is_partitioned, is_topic)
+
+    def _obstacle(
+        self, view: ClusterView, server: ServerView
+    ) -> tuple[Reason | None, Iterable[Index]]:
+        """What keeps entries from this server, and their indexes. No fault ends within a stretch."""
+        if not server.alive:
+            return Reason.SERVER_DOWN, self.offered
+        if (self.leader, server.id) in view.cut_ms:
+            return Reason.LINK_CUT, self.offered
+        reason, indexes = self.failures.get(server.id, (None, ()))
+        # The message was sent before that fault ended.
+        return Reason.LOST if reason in (Reason.SERVER_DOWN, Reason.LINK_CUT) else reason, indexes
 
     def _standing(self, view: ClusterView) -> facts.Standing:
         server = view.servers[self.leader]

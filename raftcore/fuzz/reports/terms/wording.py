@@ -140,7 +140,7 @@ def _lost(fact: facts.Lost) -> str:
         return f"{text}. None gets the vote of another server"
     most_votes = max(loss.votes for loss in losses)
     if most_votes == 1:
-        return f"{text}. None gets the vote of another server in time"
+        return f"{text}. No vote of another server arrives in time"
     return f"{text}. None gets more than {most_votes} votes"
 
 

@@ -25,14 +25,14 @@ from raftcore.explain.diagnosis import (
     diagnose,
     groups_between,
     heartbeats_prevent_election,
+    leaves_no_majority,
 )
-from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait, link_problem_of
+from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait, distinct, link_problem_of
 from raftcore.explain.remedies import delay_advice, remedy_text
 from raftcore.explain.short_timers import SHORT_TIMERS_TEXT
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.connection import LinkProblem
-from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.regions import distance_ms
 from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from raftcore.vocabulary.timing import timing_problem, write_ms
@@ -53,11 +53,11 @@ _PREDICATES = {
     Kind.LATER_TERM: "started a later term, which made {peer}, the last leader, step down",
     Kind.TRANSFER: "started a later term while {peer} was transferring its leadership to it",
     Kind.DEAF_CANDIDATE: (
-        "can't hear {peer} or any other server, so it started a later term, which makes a leader "
+        "can't hear {peer} or any other server, and started a later term, which makes a leader "
         "step down and will depose the next leader too"
     ),
     Kind.DISCONNECTED_CANDIDATE: (
-        "can't hear {peer}, the last leader, and so started a later term, which makes a leader "
+        "can't hear {peer}, the last leader, and started a later term, which makes a leader "
         "step down"
     ),
 }
@@ -99,7 +99,7 @@ def timeout_note(view: ClusterView, servers: Collection[Address]) -> str:
             *diagnosis.obstacles,
             *diagnose(view, Wait(Need.COMMIT, other_names)).obstacles,
         ]
-        diagnosis = replace(diagnosis, obstacles=list(dict.fromkeys(obstacles)))
+        diagnosis = replace(diagnosis, obstacles=distinct(obstacles))
     return join_sentences(cause_text(view, diagnosis), delay_advice(view, diagnosis))
 
 
@@ -137,25 +137,25 @@ def _faults_text(view: ClusterView, diagnosis: Diagnosis) -> str:
         return join_sentences(servers_text, f"{join_clauses(_link_clauses(view, client_links))}.")
     if diagnosis.outlook is Outlook.LEADER_OUT_OF_REACH and len(diagnosis.leaders) == 1:
         # The leader works, so it is the other servers that are cut off.
-        clauses += _clauses(view, [_from_sender(view, link) for link in links])
+        clauses += _clauses(view, links)
     else:
         clauses += _link_clauses(view, links)
     if not clauses:
         return ""
     text = join_clauses(clauses)
     configuration = view.configuration
-    if diagnosis.outlook is not Outlook.NO_MAJORITY or len(configuration.all_voters) < 2:
+    stopped_names = {stop.address for stop in stops}
+    other_voters = set(configuration.all_voters) - stopped_names
+    lacks_majority = diagnosis.outlook is Outlook.NO_MAJORITY and bool(other_voters)
+    if not lacks_majority or not leaves_no_majority(view, stopped_names, links):
         return f"{text}."
-    other_voters = set(configuration.all_voters).difference(stop.address for stop in stops)
-    if links or configuration.is_joint or is_quorum(configuration, other_voters):
-        in_time = in_time_suffix(view, view.servers.values())
-        quorum = majority_needed(configuration)
-        is_leader_in_the_way = heartbeats_prevent_election(view)
-        subject = f"{view.last_elected} can't" if is_leader_in_the_way else "no leader can"
-        return f"{text}, so {subject} get a majority ({quorum}){in_time}."
-    if not other_voters:
-        return f"{text}."
-    return f"{text}. The remaining {_too_few(view, other_voters)}."
+    if not links and not configuration.is_joint:
+        return f"{text}. The remaining {_too_few(view, other_voters)}."
+    leader = view.latest_leader
+    is_leader_in_the_way = heartbeats_prevent_election(view)
+    subject = f"{leader.id} can't" if leader and is_leader_in_the_way else "no leader can"
+    in_time = in_time_suffix(view, view.servers.values())
+    return f"{text}, so {subject} get a majority ({majority_needed(configuration)}){in_time}."
 
 
 def _minority_clause(view: ClusterView, side: Sequence[Address]) -> str:
@@ -175,9 +175,20 @@ def _too_few(view: ClusterView, addresses: Iterable[Address]) -> str:
 
 
 def _clauses(view: ClusterView, obstacles: Iterable[Obstacle]) -> list[str]:
+    """One clause for each predicate. A link that is cut one way is named from its sender."""
     subjects: dict[str, list[Address]] = {}
+    targets_by_sender: dict[Address, list[Address]] = {}
     for obstacle in obstacles:
-        subjects.setdefault(_predicate(view, obstacle), []).append(obstacle.address)
+        ends = obstacle.address, obstacle.peer
+        cuts = [direction for direction in (ends, ends[::-1]) if direction in view.cut_ms]
+        if obstacle.kind is Kind.DISCONNECTED and len(cuts) == 1:
+            [(sender, target)] = cuts
+            targets_by_sender.setdefault(sender, []).append(target)
+        else:
+            subjects.setdefault(_predicate(view, obstacle), []).append(obstacle.address)
+    for sender, targets in targets_by_sender.items():
+        links = "link" if len(targets) == 1 else "links"
+        subjects.setdefault(f"can't send to {names_text(targets)} (cut {links})", []).append(sender)
     return [clause(names, text) for text, names in subjects.items()]
 
 
@@ -192,19 +203,11 @@ def _link_clauses(view: ClusterView, links: list[Obstacle]) -> list[str]:
         sides = ends if len(groups) == len(ends) else [_group_text(group) for group in groups]
         return [f"{names_text(sides)} are separated by {problems} links"]
     clauses = [_cuts_text(cuts)] if cuts else []
-    # One-way cuts are named from their senders, so that those to one server share a clause.
-    other_links = [_from_sender(view, link) for link in links if link not in cuts]
-    return clauses + _clauses(view, other_links)
+    return clauses + _clauses(view, [link for link in links if link not in cuts])
 
 
 def _group_text(names: Sequence[Address]) -> str:
     return f"({names_text(names) if len(names) > SMALL_CLUSTER else ' '.join(names)})"
-
-
-def _from_sender(view: ClusterView, link: Obstacle) -> Obstacle:
-    if (link.peer, link.address) in view.cut_ms and not is_cut_both_ways(view, link):
-        return Obstacle(link.kind, link.peer, link.address)
-    return link
 
 
 def _cuts_text(cuts: Sequence[Obstacle]) -> str:
@@ -242,8 +245,6 @@ def _link_predicate(view: ClusterView, obstacle: Obstacle) -> str:
     peer = obstacle.peer
     if is_cut_both_ways(view, obstacle):
         return f"is cut off from {peer}"
-    if (name, peer) in view.cut_ms:
-        return f"can't send to {peer} (cut link)"
     config = view.config
     links = [view.links.get(ends, config.healthy_link) for ends in ((name, peer), (peer, name))]
     if link_problem_of(view, obstacle) is not LinkProblem.SLOW:

@@ -4,7 +4,6 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
-from raftcore.explain.connectivity import missing_voters
 from raftcore.explain.disruption import (
     deposing_servers,
     disconnected_candidates,
@@ -13,6 +12,7 @@ from raftcore.explain.disruption import (
 from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait
 from raftcore.explain.queues import is_catch_up_limited, longest_queue
 from raftcore.facts.reach import is_running, reachable_voters
+from raftcore.facts.tallies import tally
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.regions import distance_ms
@@ -64,9 +64,9 @@ def _leader_delays(view: ClusterView, wait: Wait, leader: ServerView) -> list[Ob
         needed_names.add(leader.id)
         if view.uses("is_quorum"):
             prompt_voters = [name for name in voters if not delays[name]]
-            needed_names.update(missing_voters(leader.configuration, prompt_voters))
+            needed_names.update(tally(leader.configuration, prompt_voters).missing_voters)
             # A leader that reaches no majority in time may be waiting for a late reply.
-            for name in missing_voters(leader.configuration, voters):
+            for name in tally(leader.configuration, voters).missing_voters:
                 delays[name] = _poor_link(view, name, [leader.id])
     return [delay for name in sorted(needed_names) if (delay := delays.get(name))]
 
@@ -79,7 +79,7 @@ def _delay(view: ClusterView, wait: Wait, leader: ServerView, name: Address) -> 
     needs_entries = wait.need is Need.COMMIT or name in wait.parties
     must_store = needs_entries and not 0 < wait.index <= server.synced_index
     # A server sends nothing during a sync, so that holds up even a read.
-    if (must_store or _is_syncing(server)) and (disk := slow_disk(view, server)):
+    if (must_store or is_syncing(server)) and (disk := slow_disk(view, server)):
         return disk
     if not link and needs_entries and _is_catching_up(view, leader, server):
         return Obstacle(Kind.CATCH_UP, name)
@@ -94,7 +94,7 @@ def _election_delays(view: ClusterView) -> list[Obstacle]:
         link = _poor_link(view, name, voters[:position])
         if delay := slow_disk(view, view.servers[name]) or link:
             delays[name] = delay
-    needed_names = missing_voters(configuration, set(voters).difference(delays))
+    needed_names = tally(configuration, set(voters).difference(delays)).missing_voters
     obstacles = []
     for name, delay in delays.items():
         # A delay at the last leader may be why there is an election.
@@ -107,14 +107,14 @@ def _election_delays(view: ClusterView) -> list[Obstacle]:
     return obstacles + (disconnected_candidates(view) or deposing_servers(view))
 
 
-def _is_syncing(server: ServerView) -> bool:
+def is_syncing(server: ServerView) -> bool:
     return server.reports_log and server.synced_index < server.log.last_index
 
 
 def slow_disk(view: ClusterView, server: ServerView) -> Obstacle | None:
     """The server's disk, if it delays elections, or delays entries more than the network does."""
     sync_ms = server.disk.sync_ms if server.disk else view.config.sync_ms
-    is_bottleneck = _is_syncing(server) and sync_ms > max(round_trip_ms(view.config), USUAL_SYNC_MS)
+    is_bottleneck = is_syncing(server) and sync_ms > max(round_trip_ms(view.config), USUAL_SYNC_MS)
     if is_bottleneck or _is_slow(view, sync_ms, USUAL_SYNC_MS):
         return Obstacle(Kind.SLOW_DISK, server.id, amount=sync_ms)
     return None

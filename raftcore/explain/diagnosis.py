@@ -13,18 +13,20 @@ from msgspec.structs import replace
 
 from raftcore._support.natural_order import sorted_naturally
 from raftcore._support.persistent_map import Map
-from raftcore.explain.connectivity import leaders_by_term, may_campaign, missing_voters, voters_for
+from raftcore.explain.connectivity import leaders_by_term, may_campaign, voters_for
 from raftcore.explain.delays import find_delays, unfit_settings
 from raftcore.explain.obstacles import (
     Kind,
     Need,
     Obstacle,
     Wait,
+    distinct,
     is_connected,
     obstacles_to,
     stopped_among,
 )
 from raftcore.facts.reach import can_commit, connected_groups, reachable_voters
+from raftcore.facts.tallies import tally
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, Address, ServerId
 from raftcore.vocabulary.quorum import is_quorum
@@ -86,11 +88,11 @@ def diagnose(view: ClusterView, wait: Wait) -> Diagnosis:
         return _out_of_reach(view, wait, candidates, heals=not in_reach)
     if leaders:
         delays = find_delays(view, wait, view.servers[in_reach[0]])
-        return Diagnosis(Outlook.PROGRESS, delays, in_reach)
+        return Diagnosis(Outlook.PROGRESS, distinct(delays), in_reach)
     # A party's link matters already, since the server at its other end may win.
     obstacles = _why_leader_was_lost(view) + _broken_links(view, wait.parties, candidates)
     obstacles += find_delays(view, wait, None)
-    return Diagnosis(Outlook.ELECTION, list(dict.fromkeys(obstacles)), candidates)
+    return Diagnosis(Outlook.ELECTION, distinct(obstacles), candidates)
 
 
 def possible_leaders(view: ClusterView) -> list[ServerId]:
@@ -106,7 +108,7 @@ def possible_leaders(view: ClusterView) -> list[ServerId]:
 def majority_obstacles(view: ClusterView, leader: ServerView) -> list[Obstacle]:
     """What keeps a running server from reaching a majority; empty if it reaches one."""
     reachable_names = reachable_voters(view, leader, leader.configuration)
-    return obstacles_to(view, leader, missing_voters(leader.configuration, reachable_names))
+    return obstacles_to(view, leader, tally(leader.configuration, reachable_names).missing_voters)
 
 
 def heartbeats_prevent_election(view: ClusterView) -> bool:
@@ -185,7 +187,8 @@ def _out_of_reach(view: ClusterView, wait: Wait, leaders: list[ServerId], heals:
         repairs.append(Repair(tuple(stopped_names), heals))
     else:
         obstacles += unfit_settings(view, is_election=True)
-    return Diagnosis(Outlook.LEADER_OUT_OF_REACH, obstacles + links, leaders, repairs, minority)
+    obstacles = distinct(obstacles + links)
+    return Diagnosis(Outlook.LEADER_OUT_OF_REACH, obstacles, leaders, repairs, minority)
 
 
 def _minority(view: ClusterView, parties: Collection[Address]) -> list[Address]:
@@ -205,33 +208,56 @@ def _minority(view: ClusterView, parties: Collection[Address]) -> list[Address]:
 
 
 def _without_majority(view: ClusterView, wait: Wait) -> Diagnosis:
-    configuration = view.configuration
-    voters = configuration.all_voters
+    """Name what the repairs remove and, if that does not explain the lack, the other faults too."""
+    voters = view.configuration.all_voters
     repairs = _smallest_repairs(view, wait.parties)
-    running_voters = set(voters).difference(stopped_among(view, voters))
-    stopped_names = set(missing_voters(configuration, running_voters))
+    stopped_voters = stopped_among(view, voters)
+    running_voters = [name for name in voters if name not in stopped_voters]
+    stopped_names = set(tally(view.configuration, running_voters).missing_voters)
     stopped_names.update(name for repair in repairs for name in repair.servers)
-    obstacles = [Obstacle(Kind.STOPPED, name) for name in sorted(stopped_names)]
-    if repairs and not any(repair.heals for repair in repairs):
-        return Diagnosis(Outlook.NO_MAJORITY, obstacles, repairs=repairs)
-
-    minority = _minority(view, wait.parties)
-    if minority:
-        other_side = [name for name in voters if name not in minority]
-        obstacles += _broken_links(view, wait.parties, other_side)
-    elif not all(repair.heals for repair in repairs):
-        obstacles += _dividing_links(view, [name for name in voters if name not in stopped_names])
-    elif _smallest_restarts(view, ()):  # Restarts would give a leader that a party can't reach.
-        obstacles += _dividing_links(view, sorted(running_voters))
-        for link in _broken_links(view, wait.parties, voters):
-            reverse_link = Obstacle(link.kind, link.peer, link.address)
-            if link not in obstacles and reverse_link not in obstacles:  # A party can be a voter.
-                obstacles.append(link)
-    else:
-        obstacles += _dividing_links(view, voters)
+    links: list[Obstacle] = []
+    minority: list[Address] = []
+    if not repairs or any(repair.heals for repair in repairs):
+        minority = _minority(view, wait.parties)
+        if minority:
+            other_side = [name for name in voters if name not in minority]
+            links = _broken_links(view, wait.parties, other_side)
+        elif not all(repair.heals for repair in repairs):
+            links = _dividing_links(view, [name for name in voters if name not in stopped_names])
+        elif _smallest_restarts(view, ()):  # They would give a leader that a party can't reach.
+            links = _dividing_links(view, running_voters)
+            links += _broken_links(view, wait.parties, voters)
+        else:
+            links = _dividing_links(view, voters)
+    if not minority and not leaves_no_majority(view, stopped_names, links):
+        stopped_names.update(stopped_voters)
+        links += _dividing_links(
+            view, [name for name in _contenders(view) if name not in stopped_names]
+        )
+    obstacles = [Obstacle(Kind.STOPPED, name) for name in sorted(stopped_names)] + distinct(links)
     if not repairs:
         obstacles += unfit_settings(view, is_election=True)
     return Diagnosis(Outlook.NO_MAJORITY, obstacles, repairs=repairs, minority=minority)
+
+
+def leaves_no_majority(
+    view: ClusterView, stopped_names: Collection[Address], links: Sequence[Obstacle]
+) -> bool:
+    """Whether these faults alone keep a majority from every server that might lead."""
+    broken_links = {frozenset((link.address, link.peer)) for link in links}
+    names = [name for name in _contenders(view) if name not in stopped_names]
+    leader = view.latest_leader
+    for name in [leader.id] if leader and heartbeats_prevent_election(view) else names:
+        peers = {peer for peer in names if frozenset((name, peer)) not in broken_links}
+        if is_quorum(view.configuration, peers):
+            return False
+    return True
+
+
+def _contenders(view: ClusterView) -> list[ServerId]:
+    """The voters, and any leader that is removing itself (thesis 4.2.2)."""
+    voters = view.configuration.all_voters
+    return [name for name in view.servers if name in voters or name in view.leaders]
 
 
 def _healed(view: ClusterView) -> ClusterView:
@@ -295,8 +321,9 @@ def _is_unchallenged(view: ClusterView, server: ServerView) -> bool:
 def _dividing_links(view: ClusterView, servers: Sequence[ServerId]) -> list[Obstacle]:
     """The broken links among these servers, except those within a group that is too small."""
     links = [link for link in _broken_links(view, servers, servers) if link.address < link.peer]
-    if heartbeats_prevent_election(view):  # No other server needs its links.
-        return [link for link in links if view.last_elected in (link.address, link.peer)]
+    leader = view.latest_leader
+    if leader and heartbeats_prevent_election(view):  # No other server needs its links.
+        return [link for link in links if leader.id in (link.address, link.peer)]
     for group in groups_between(servers, links):
         if not is_quorum(view.configuration, group):
             links = [link for link in links if not {link.address, link.peer}.issubset(group)]

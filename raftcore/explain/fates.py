@@ -12,6 +12,7 @@ from enum import StrEnum
 from raftcore._support.reprs import short_repr
 from raftcore.explain.connectivity import has_enough_support, voters_for
 from raftcore.explain.eligible_leaders import has_quorum_from
+from raftcore.facts.logs import has_entry, holds
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
@@ -137,14 +138,19 @@ def fate_wordings(view: ClusterView, server: ServerId, index: Index) -> list[str
             return [_skipped_text(view, holder, index), f"Entry {index} was skipped as a repeat."]
 
 
+def server_named(view: ClusterView, name: object) -> ServerView:
+    """The server that a user has named. Raises ServerNotFound."""
+    if not (isinstance(name, str) and name in view.servers):
+        raise ServerNotFound(
+            f"there is no server {short_repr(name)}; the servers are {', '.join(view.servers)}"
+        )
+    return view.servers[name]
+
+
 def _validate_entry(view: ClusterView, server: object, index: object) -> tuple[ServerView, Index]:
     """Validate the arguments of `entry_fate`, and return the server and the index."""
     require_view(view)
-    if not (isinstance(server, str) and server in view.servers):
-        raise ServerNotFound(
-            f"there is no server {short_repr(server)}; the servers are {', '.join(view.servers)}"
-        )
-    holder = view.servers[server]
+    holder = server_named(view, server)
     valid_index = int_argument("index", index)
     if valid_index is None or not 1 <= valid_index <= holder.log.last_index:
         raise ConfigError(
@@ -161,8 +167,8 @@ def _is_safe(view: ClusterView, index: Index, term: Term) -> bool:
 
 
 def _holds(server: ServerView, index: Index, term: Term) -> bool:
-    log = server.log
-    return log.base_index < index <= log.last_index and log.term_at(index) == term
+    """Whether the log has this uncommitted entry, which no snapshot can cover."""
+    return holds(server.log, index) and has_entry(server.log, index, term)
 
 
 def _electable_servers(view: ClusterView) -> list[ServerView]:

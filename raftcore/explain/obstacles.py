@@ -75,6 +75,16 @@ class Obstacle(Struct, frozen=True):
     amount: float = 0.0
 
 
+def distinct(obstacles: Iterable[Obstacle]) -> list[Obstacle]:
+    """The obstacles without repeats. A link keeps its first one, from whichever end it is seen."""
+    first_obstacles: dict[object, Obstacle] = {}
+    for obstacle in obstacles:
+        is_link = obstacle.kind in (Kind.DISCONNECTED, Kind.SLOW_LINK, Kind.LOSSY_LINK)
+        place = frozenset((obstacle.address, obstacle.peer)) if is_link else obstacle
+        first_obstacles.setdefault(place, obstacle)
+    return list(first_obstacles.values())
+
+
 def is_connected(view: ClusterView, server: ServerId, other: Address) -> bool:
     """Whether the link between the two works, even if one of them has stopped."""
     if other == server:

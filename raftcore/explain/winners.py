@@ -10,9 +10,11 @@ from collections.abc import Collection, Iterator
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
-from raftcore.explain.connectivity import has_enough_support, may_campaign, voters_for
+from raftcore.explain.connectivity import has_enough_support, is_moving, may_campaign, voters_for
 from raftcore.explain.eligible_leaders import eligible_leaders
+from raftcore.facts.logs import has_entry
 from raftcore.facts.reach import is_running
+from raftcore.facts.tallies import votes
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
@@ -89,9 +91,9 @@ def _might_win(
     if not is_running(server):
         return False
     is_candidate = server.role is CANDIDATE
-    votes = {server.id}
+    supporters = {server.id}
     if is_candidate:
-        votes.update(server.granted)
+        supporters.update(votes(server).cast.counted_voters)
     agreeing_names = voters_for(view, server).union(changing_servers)
     for voter in view.servers.values():
         # a candidate's request may have arrived before the link was cut
@@ -99,8 +101,8 @@ def _might_win(
         can_answer = is_running(voter) and (voter.id, server.id) not in view.cut_ms
         may_agree = server.id in changing_servers or voter.id in agreeing_names
         if is_asked and can_answer and may_agree:
-            votes.add(voter.id)
-    return may_campaign(server) and is_quorum(server.configuration, votes)
+            supporters.add(voter.id)
+    return may_campaign(server) and is_quorum(server.configuration, supporters)
 
 
 def _changing_logs(view: ClusterView) -> set[ServerId]:
@@ -137,11 +139,7 @@ def _entries_on_their_way(
         if not isinstance(message_event.message, AppendEntries | InstallSnapshot):
             continue
         target = view.servers.get(message_event.target)
-        is_stopped = (
-            message_event.id in view.held_ms
-            or (message_event.source, message_event.target) in view.cut_ms
-        )
-        if target and is_running(target) and not is_stopped:
+        if target and is_running(target) and is_moving(view, message_event):
             yield target, message_event.message
 
 
@@ -157,8 +155,7 @@ def _may_accept(server: ServerView, message: AppendEntries | InstallSnapshot) ->
         return False
     if message.term != server.current_term:
         return message.term > server.current_term
-    log = server.log
-    return index > log.last_index or (index > log.base_index and log.term_at(index) != term)
+    return index > server.log.base_index and not has_entry(server.log, index, term)
 
 
 def _membership_may_change(view: ClusterView) -> bool:

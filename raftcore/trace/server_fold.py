@@ -89,7 +89,7 @@ def _entries_appended(server: ServerView, event: ev.EntriesAppended) -> ServerVi
     # A server keeps spare entries that its snapshot covers, and a leader that lacks committed
     # entries may overwrite those. The view shows the snapshot in their place.
     covered_count = max(server.log.base_index + 1 - event.first_index, 0)
-    return replace(server, log=server.log.append(event.entries[covered_count:]))
+    return replace(server, log=server.log.append(event.entries[covered_count:]), refusal=None)
 
 
 def _log_truncated(server: ServerView, event: ev.LogTruncated) -> ServerView:
@@ -244,6 +244,7 @@ def snapshot_installed(
         commit_index=index,
         last_applied=index,
         synced_index=server.synced_index if event.kept else 0,
+        refusal=None,
         damage="",
     )
 

@@ -257,7 +257,7 @@ def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed
     entry = (no_op(2),)
     old, *later = (
         server("S1", role=Role.LEADER),
-        server("S2", 2, alive=False, entries=entry),
+        server("S2", 2, alive=False, entries=entry, lost_commit_index=1),
         server("S3", 2, entries=entry),
     )
     assert why_not_committed(cluster_view(old, *later), 1, "S3") == Mentions(
@@ -268,16 +268,15 @@ def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed
     )
 
 
-def test_a_majority_by_any_configuration_may_have_committed_an_entry() -> None:
-    """S3 may have committed it with S2 alone. S1 does not know yet that S3 has left."""
+def test_a_commit_is_said_to_be_lost_only_if_the_crashed_server_had_made_it() -> None:
+    """S3 can commit it with S2 alone. S1 does not know yet that S3 has left."""
     entry, both = (no_op(1),), Configuration(("S1", "S2"))
-    s2, s3 = (
-        server("S2", entries=entry, configuration=both),
-        server("S3", alive=False, entries=entry, configuration=both),
-    )
-    assert why_not_committed(cluster_view(server("S1"), s2, s3), 1, "S2").startswith(
-        "No running server knows"
-    )
+    s2 = server("S2", entries=entry, configuration=both)
+    for commit_index, opening in enumerate(["Entry 1 of S2 needs", "No running server knows"]):
+        s3 = server(
+            "S3", alive=False, entries=entry, configuration=both, lost_commit_index=commit_index
+        )
+        assert why_not_committed(cluster_view(server("S1"), s2, s3), 1, "S2").startswith(opening)
 
 
 def test_an_unknown_entry_or_server_is_refused() -> None:

@@ -274,7 +274,7 @@ def test_a_custom_rule_may_not_act_on_an_answer(pre_vote: bool) -> None:
     cluster.run_until(lambda: cluster.totals.messages)
     cluster.run_for(60)  # the answers have arrived
     reason = why_no_leader(cluster.view)
-    assert "needs 2 of 3" in reason
+    assert reason == Mentions("votes of a majority … but")
     assert "not answered" not in reason
 
 

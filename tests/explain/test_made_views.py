@@ -153,12 +153,13 @@ def test_question_without_a_server_is_about_the_leaders_log_or_the_latest_entry(
         follower("S1", 1, leader=None),
         *(follower(name, 2, term=2, leader=None) for name in ("S2", "S3")),
     )
-    assert why_not_committed(leaderless, 1) == Mentions("No … knows … entry 1 of S2 … committed")
+    assert why_not_committed(leaderless, 1) == Mentions("Entry 1 of S2 needs a new leader")
 
 
 def test_compacted_entry_is_the_same_everywhere() -> None:
     whole = leader(terms=(1, 1, 2), term=2, commit_index=3)
-    compacted = replace(whole, log=whole.log.compact(2, 1))
+    snapshot_of_unknown_entries = LogView(2, base_index=2, base_term=1)
+    compacted = replace(whole, log=snapshot_of_unknown_entries.append(whole.log.window(3, 3)))
     sentence = why_not_committed(
         cluster_view(compacted, follower("S2", 2, term=2), follower("S3")), 1, "S2"
     )
@@ -191,7 +192,7 @@ def test_cut_link_keeps_a_follower_from_learning_of_a_commit() -> None:
 
 def test_old_entry_is_committed_with_one_that_a_majority_has() -> None:
     view = cluster_view(
-        leader(terms=(1, 2), term=2, progress=matched(S2=2, S3=0)),
+        leader(terms=(1, 2), term=2, progress=matched(S2=2, S3=0), confirmed=Map({"S2": 2})),
         follower("S2", 1, 2, term=2),
         follower("S3", term=2),
     )

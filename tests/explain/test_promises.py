@@ -247,7 +247,7 @@ PROMISES: dict[str, Callable[..., bool]] = {
     r"<S> leads term [^.]*. It commits entry \d+ together with entry <N>, once": (
         commits_when_confirmed
     ),
-    "<S> has just learned that a majority has stored entry <N>, and is about to": commits_at_once,
+    "A majority has confirmed entry <N>, and <S> is about to": commits_at_once,
     r"<S>, the leader of term \d+, learns it only when": commits_own_term_first,
     r"<S> leads term [^.]*. It has none yet, so entry \d+ waits for[^.]*": commits_own_term_first,
     # ---- elections and remedies

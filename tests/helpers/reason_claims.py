@@ -245,7 +245,9 @@ STATEMENTS: dict[str, Check] = {
     "<S>, the last leader, (is paused|has)": lambda t, s, verb: (
         s not in t.running and (s in t.alive) == (verb == "is paused")
     ),
-    r"<A> can't send to <A> \(cut": lambda t, a, s: not t.world.network.link(a, s).up,
+    r"<A> can't send to ([^(]*) \(cut": lambda t, a, targets: (
+        not any(t.world.network.link(a, one).up for one in re.findall(r"[SC]\d+", targets))
+    ),
     "<C> is cut off from <SS>": lambda t, c, ss: t.are_cut([c], names(ss)),
     "<SS> are cut off from each other": lambda t, ss: t.are_cut(names(ss), names(ss)),
     "<SS> <is> cut off from the other servers": lambda t, ss: t.for_some_server(
@@ -448,7 +450,7 @@ PREDICATES: dict[str, Check] = {
     "voted for <S>": lambda t, s, other: t.voted_for_another(s) and t.state[s].voted_for == other,
     "can't answer it": lambda t, s: not t.carries(s, t.me.id),
     "do(?:es)? not hear it": lambda t, s: not t.carries(t.me.id, s),
-    "can't hear <S>, the last leader, and so started": lambda t, s, leader: (
+    "can't hear <S>, the last leader, and started": lambda t, s, leader: (
         t.state[s].role is CANDIDATE and not t.carries(leader, s)
     ),
     "can't hear <S> or any other server": lambda t, s, _leader: all(
@@ -477,6 +479,13 @@ PREDICATES: dict[str, Check] = {
     "<is> in a later term(?! than)": lambda t, s: s in t.later(),
     "(?:<has> not answered yet|refused (?:after|because))": lambda t, s: (
         s in t.reached() - (t.me.pre_votes or t.me.votes)
+    ),
+    r"<has> (agreed|refused) \(reply (on its way|lost)": lambda t, s, verb, place: (
+        (place == "on its way")
+        == any(
+            getattr(sent.message, "vote_granted", None) == (verb == "agreed")
+            for sent in t.on_link(s, t.me.id)
+        )
     ),
     "<is> waiting for a sync": Truth.is_syncing,
     "<has> not synced (?:it|entry \\d+)": lambda t, s: t.holds(s) and t.is_syncing(s),

@@ -124,7 +124,7 @@ def _faults_text(view: ClusterView, diagnosis: Diagnosis) -> str:
     links = [obstacle for obstacle in diagnosis.obstacles if obstacle.kind is Kind.DISCONNECTED]
     clauses = _clauses(view, stops)
     is_leader_stopped = [stop.address for stop in stops] == [view.last_elected]
-    if diagnosis.outlook is Outlook.ELECTION and is_leader_stopped:
+    if diagnosis.outlook is Outlook.ELECTION and is_leader_stopped and not view.deposed_by:
         clauses = [f"{view.last_elected}, the last leader, {_predicate(view, stops[0])}"]
     if side := diagnosis.minority:
         text = f"{_minority_clause(view, side)}, and {_too_few(view, side)}."
@@ -202,8 +202,9 @@ def _link_clauses(view: ClusterView, links: list[Obstacle]) -> list[str]:
         problems = join_with_and(sorted({link_problem_of(view, link) for link in links}))
         sides = ends if len(groups) == len(ends) else [_group_text(group) for group in groups]
         return [f"{names_text(sides)} are separated by {problems} links"]
-    clauses = [_cuts_text(cuts)] if cuts else []
-    return clauses + _clauses(view, [link for link in links if link not in cuts])
+    clauses = _clauses(view, [link for link in links if link not in cuts])
+    # This clause comes last, or its final name would seem to begin the next subject.
+    return [*clauses, _cuts_text(cuts)] if cuts else clauses
 
 
 def _group_text(names: Sequence[Address]) -> str:

@@ -303,8 +303,10 @@ def is_for_present_request(candidate: ServerView, voter: Address, reply: VoteRep
     if reply.vote_granted:
         return _asks_for_votes(candidate, reply.term)
     # A refusal has the voter's term, and not that of the election.
-    if candidate.pre_votes or voter not in candidate.denied:
+    if candidate.pre_votes:
         return False
+    if voter not in candidate.denied:  # A custom rule that gives no reason leaves only the term.
+        return not reply.reason and not candidate.node and _asks_for_votes(candidate, reply.term)
     return reply.reason in (None, candidate.denied[voter])
 
 

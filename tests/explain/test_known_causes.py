@@ -40,6 +40,7 @@ def add_fault(cluster: Cluster, random: Random, *, may_crash: bool) -> None:
     others = random.sample([name for name in cluster.server_ids if name != one], 2)
     faults = [
         lambda: cluster.isolate(one),
+        lambda: [cluster.time_out(name) for name in cluster.followers[:1] if name in running],
         lambda: [cluster.set_link(one, other, up=False) for other in others],
         lambda: [cluster.set_link(other, one, up=False) for other in others],
         lambda: cluster.set_link(one, others[0], delay_ms=random.choice([100, 2_000])),
@@ -62,8 +63,9 @@ def random_answers(*, may_crash: bool) -> list[tuple[int, str]]:
             cluster.submit("SET x 2", client=random.choice(["C1", "C2"]), through=cluster.leader)
             cluster.run_for(random.choice([0, 30]))
             add_fault(cluster, random, may_crash=may_crash)
-            cluster.run_for(random.choice([20, 200, 400]))
-            texts.update((size, text) for text in answers(cluster.view))
+            for gap_ms in (25, random.choice([20, 200, 400])):
+                cluster.run_for(gap_ms)
+                texts.update((size, text) for text in answers(cluster.view))
     return sorted(texts)
 
 
@@ -71,10 +73,8 @@ def named_links(text: str) -> list[set[str]]:
     """The pairs of servers whose link the text calls faulty."""
     pairs = []
     faults = "(?:is|are) cut off from|can't send to|ha(?:s|ve) a link to"
-    # A comma and a verb begin the next clause.
-    for clause in re.split(rf"(?<=\)), |, and |, (?={NAMES[1:-1]} (?:is|are|ha|can))", text):
-        if match := re.search(rf"{NAMES} (?:{faults}) {NAMES}", clause):
-            pairs += product(names(match[1]), names(match[2]))
+    for match in re.finditer(rf"{NAMES} (?:{faults}) {NAMES}(?! (?:is|are|has|have) )", text):
+        pairs += product(names(match[1]), names(match[2]))
     for match in re.finditer(
         r"(\(?S\d(?:[ ,()]|and|S\d)*) are (?:separated|cut off from each)", text
     ):
@@ -102,7 +102,7 @@ def test_the_faults_before_a_so_are_enough_to_leave_no_majority() -> None:
 
 def test_no_server_is_named_twice_in_a_list_and_no_link_twice_in_an_answer() -> None:
     for _, text in random_answers(may_crash=True) + random_answers(may_crash=False):
-        assert not re.search(r"(S\d)(?:, | and )\1 (?:can't|have|are)", text), text
+        assert not re.search(r"(S\d) and \1\b", text), text
         links = named_links(text)
         assert all(links.count(link) == 1 for link in links), text
 
@@ -166,23 +166,20 @@ def test_the_cut_links_of_one_sender_share_a_clause() -> None:
     assert text.startswith("S1 can't send to S2, S3 and S4 (cut links). ")
 
 
-@pytest.mark.parametrize("seed", range(4))
-def test_a_refused_pre_vote_has_the_reason_that_its_reply_gave(seed: int) -> None:
-    """The replies take so long that they arrive during the candidate's next round."""
-    cluster = Cluster(size=3, seed=seed, config=PRODUCTION)
-    leader = cluster.run_until_converged()
-    candidate, voter = cluster.followers
-    cluster.set_link(voter, candidate, delay_ms=60)
-    cluster.isolate(leader)
-    cluster.time_out(candidate)
-    cluster.run_for(50)
-    cluster.time_out(candidate)
-    texts = set()
-    for _ in range(20):
-        cluster.run_for(5)
-        texts.update(re.findall(r"refused[^.]*", why_no_leader(cluster.view)))
-    assert any("hearing from a leader" in text for text in texts)
-    assert not [text for text in texts if "without reporting" in text or "log" in text]
+@pytest.mark.parametrize("asks_again", [False, True])
+def test_a_refused_pre_vote_counts_only_in_its_own_round(*, asks_again: bool) -> None:
+    """The refusal takes so long that it may arrive during the candidate's next round."""
+    cluster = led_by_s1(3, PRODUCTION)
+    cluster.set_link("S2", "S3", delay_ms=60)
+    cluster.set_link("S3", "S2", delay_ms=60)
+    cluster.isolate("S1")
+    cluster.time_out("S2")
+    cluster.run_for(100)
+    if asks_again:
+        cluster.time_out("S2")
+    cluster.run_for(30)
+    reason = "has not answered yet" if asks_again else "refused after leading, hearing from"
+    assert why_no_leader(cluster.view) == Mentions(f"S2 is asking for pre-votes … S3 {reason}")
 
 
 @pytest.mark.parametrize("first", ["S2", "S5"])

@@ -1,8 +1,8 @@
 """How one call of a custom rule departs from its reference, which is usually Raft's own rule.
 
-`expected` has the effects of the reference (effects.py), and `actual` those of the custom rule. Two
-correct rules may give different reasons for a refusal, and different hints about where to try next
-(end of §5.3), so these do not count as differences.
+`expected` has the effects of the reference (rule_effects.py), and `actual` those of the custom
+rule. Two correct rules may give different reasons for a refusal, and different hints about where to
+try next (end of §5.3), so these do not count as differences.
 """
 
 from collections import defaultdict
@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.facts.effects import (
+from raftcore.facts.rule_effects import (
     EARLY_READS,
     NEW_ENTRIES,
     READS,

@@ -1,16 +1,48 @@
-"""What Figure 2 answers to a request, whatever the server that got it has answered."""
+"""What Figure 2 answers to a request, and what is known about a refusal that a server gave."""
 
 from typing import TypeAlias
 
 from msgspec import Struct
 
-from raftcore.trace.view import ServerView
+from raftcore.facts.steps import Step, step_at, step_behind
+from raftcore.trace.log_view import LogView
+from raftcore.trace.trace import Trace
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.extension_messages import PreVote
-from raftcore.vocabulary.messages import AppendEntries, RequestVote
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Message,
+    RequestVote,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.step_rules import ProgressRule
 
 Request: TypeAlias = AppendEntries | RequestVote | PreVote
+
+_REQUEST_TYPES: dict[type, type[Request]] = {
+    AppendEntriesReply: AppendEntries,
+    RequestVoteReply: RequestVote,
+    PreVoteReply: PreVote,
+}
+_FIGURE_2_REASONS = (
+    Reason.STALE_TERM,
+    Reason.ALREADY_VOTED,
+    Reason.LOG_BEHIND,
+    Reason.LOG_GAP,
+    Reason.LOG_CONFLICT,
+)
+# For each reason of a refusal, the names of the rules that can give it.
+_DECIDING_RULES = {
+    Reason.ALREADY_VOTED: ("answer_request_vote", "answer_pre_vote"),
+    Reason.LOG_BEHIND: ("answer_request_vote", "answer_pre_vote"),
+    Reason.LEADER_HEARD: ("hears_leader",),
+    Reason.LOG_GAP: ("answer_append_entries",),
+    Reason.LOG_CONFLICT: ("answer_append_entries",),
+}
 
 
 class Verdict(Struct, frozen=True):
@@ -26,19 +58,96 @@ class Verdict(Struct, frozen=True):
     request: Request
 
 
+class Refusal(Struct, frozen=True):
+    """A server has refused a vote, a pre-vote or an AppendEntries.
+
+    Attributes:
+        event: The event that records the refusal or, if there is none, the reply.
+        server: The server as it refused or, if that moment is unknown, at the event.
+        peer: The sender of the request.
+        reason: The reason that the server gave, or UNKNOWN if that may be untrue.
+        verdict: Figure 2's answer; None if the request or the server's state is unknown.
+        departure: The rule that a node broke with this refusal, if the lab has recorded that.
+    """
+
+    event: ev.VoteDenied | ev.AppendRefused | ev.MessageSent | ev.MessageDelivered
+    server: ServerView
+    peer: ServerId
+    request_type: type[Request]
+    reason: Reason
+    verdict: Verdict | None
+    departure: ev.Departed | None
+
+
+def refusal_at(trace: Trace, position: int) -> Refusal | None:
+    """The refusal that this event records, sends or delivers; None if it is about none."""
+    event = trace[position]
+    match event:
+        case ev.VoteDenied(server=name, candidate=peer, reason=reason):
+            request_type: type[Request] = PreVote if event.pre_vote else RequestVote
+            step: Step | None = step_at(trace, position)
+        case ev.AppendRefused(server=name, leader=peer, reason=reason):
+            request_type = AppendEntries
+            step = step_at(trace, position)
+        case ev.MessageSent() | ev.MessageDelivered() if _refuses(event.message):
+            name, peer = event.source, event.target
+            reason = getattr(event.message, "reason", None) or Reason.UNKNOWN
+            request_type = _REQUEST_TYPES[type(event.message)]
+            step = step_behind(trace, position)
+        case _:
+            return None
+    view = trace.view_after(position)
+    server = view.servers[name]
+    answer = None
+    if step and step.delivery and step.delivery.source == peer:
+        records = (own for own in step.events if isinstance(own, ev.VoteDenied | ev.AppendRefused))
+        event = next(records, event)
+        server = step.before
+        if isinstance(step.message, request_type) and server.reports_log:
+            answer = verdict(server, step.message)
+    if not answer or reason not in _FIGURE_2_REASONS:
+        reason = known_reason(view, reason)
+    elif answer.reason is not reason:
+        reason = Reason.UNKNOWN
+    rule = ProgressRule.ACCEPT_ENTRIES if request_type is AppendEntries else ProgressRule.GRANT_VOTE
+    recorded = (step.after if step else server).departures
+    departures = {(own.rule, own.peer, own.at_ms): own for own in recorded}
+    departure = departures.get((rule, peer, event.at_ms))
+    return Refusal(event, server, peer, request_type, reason, answer, departure)
+
+
+def known_reason(view: ClusterView, reason: Reason) -> Reason:
+    """The reason of a refusal, or UNKNOWN if a custom rule may have given it wrongly."""
+    return reason if view.uses(*_DECIDING_RULES.get(reason, ())) else Reason.UNKNOWN
+
+
 def verdict(server: ServerView, request: Request) -> Verdict:
     """Figure 2's answer. `server` is the receiver before its step, and must report its log.
 
     A PreVote is judged like the RequestVote that would follow it (thesis 9.6). Whether the server
     has just heard from a leader is not part of Figure 2.
     """
-    if request_term(request) < server.current_term:
-        return Verdict(Reason.STALE_TERM, server, request)
     if isinstance(request, AppendEntries):
-        reason = _log_reason(server, request.prev_log_index, request.prev_log_term)
+        reason = _append_reason(request, server.current_term, server.log)
     else:
-        reason = _vote_reason(server, request)
+        reason = vote_reason(request, server.current_term, server.voted_for, server.log.end)
     return Verdict(reason, server, request)
+
+
+def vote_reason(
+    request: RequestVote | PreVote,
+    current_term: Term,
+    voted_for: ServerId | None,
+    log_end: tuple[Term, Index],
+) -> Reason | None:
+    """Why a voter with this state must refuse its vote, or None."""
+    if request_term(request) < current_term:
+        return Reason.STALE_TERM
+    if request_term(request) == current_term and voted_for not in (None, request.candidate_id):
+        return Reason.ALREADY_VOTED
+    if log_end > (request.last_log_term, request.last_log_index):
+        return Reason.LOG_BEHIND
+    return None
 
 
 def request_term(request: Request) -> Term:
@@ -46,18 +155,20 @@ def request_term(request: Request) -> Term:
     return request.next_term if isinstance(request, PreVote) else request.term
 
 
-def _log_reason(follower: ServerView, index: Index, term: Term) -> Reason | None:
-    log = follower.log
+def _refuses(message: Message) -> bool:
+    if isinstance(message, RequestVoteReply | PreVoteReply):
+        return not message.vote_granted
+    return isinstance(message, AppendEntriesReply) and not message.success
+
+
+def _append_reason(request: AppendEntries, current_term: Term, log: LogView) -> Reason | None:
+    index = request.prev_log_index
+    if request.term < current_term:
+        return Reason.STALE_TERM
     if index > log.last_index:
         return Reason.LOG_GAP
+    # A follower can't compare the entries in its snapshot, so it accepts any term for them (§7).
     is_compacted = index < log.base_index
-    return None if is_compacted or log.term_at(index) == term else Reason.LOG_CONFLICT
-
-
-def _vote_reason(voter: ServerView, request: RequestVote | PreVote) -> Reason | None:
-    vote: ServerId | None = voter.voted_for if voter.current_term == request_term(request) else None
-    if vote not in (None, request.candidate_id):
-        return Reason.ALREADY_VOTED
-    if voter.log.end > (request.last_log_term, request.last_log_index):
-        return Reason.LOG_BEHIND
-    return None
+    if is_compacted or log.term_at(index) == request.prev_log_term:
+        return None
+    return Reason.LOG_CONFLICT

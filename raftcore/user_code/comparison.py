@@ -8,7 +8,7 @@ these do not count as differences.
 
 A comparison takes about as long as two calls of a custom rule (0.07 ms), however long the log is.
 
-What a call does is collected as its effects (facts/effects.py). For a call that raises an
+What a call does is collected as its effects (facts/rule_effects.py). For a call that raises an
 exception, the only effect is "raised".
 """
 
@@ -23,7 +23,7 @@ from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.facts.departures import RuleDeparture, differing_effects
-from raftcore.facts.effects import (
+from raftcore.facts.rule_effects import (
     DECREASED,
     LEADER_FIELDS,
     LOG_FIELDS,

@@ -14,7 +14,7 @@ from msgspec.structs import asdict
 from raftcore.checks.violation import ComparedValue
 from raftcore.consensus.state import NodeState
 from raftcore.facts.departures import Difference, RuleDeparture
-from raftcore.facts.effects import (
+from raftcore.facts.rule_effects import (
     DECREASED,
     EARLY_READS,
     FIELD_OF_EFFECT,

@@ -20,7 +20,7 @@ from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import transfer
 from raftcore.consensus.state import NodeState
 from raftcore.facts.departures import RuleDeparture
-from raftcore.facts.effects import NEW_ENTRIES, NewEntries
+from raftcore.facts.rule_effects import NEW_ENTRIES, NewEntries
 from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.server import Server

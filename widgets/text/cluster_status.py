@@ -9,7 +9,6 @@ from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
-from raftcore.explain.answer import is_cut_both_ways
 from raftcore.explain.connectivity import (
     clause,
     faulty_links_text,
@@ -22,13 +21,22 @@ from raftcore.explain.diagnosis import majority_obstacles, possible_leaders
 from raftcore.explain.election import SLOW_TIMER_MS, first_election_timeout, viable_candidates
 from raftcore.explain.obstacles import Kind, Obstacle, link_problem_of, obstacles_to
 from raftcore.explain.winners import can_win
-from raftcore.facts.reach import can_commit, is_running, reachable_voters
+from raftcore.facts.reach import (
+    can_commit,
+    is_cut,
+    is_cut_off_from_all,
+    is_running,
+    reachable_voters,
+    true_followers,
+)
+from raftcore.facts.tallies import Tally, commits_as_raft, seeks_pre_votes, tally, votes
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.text.quorums import quorums, tally, true_followers
+from widgets.text.quorums import tally_text
 
+ELECTION_RULES = ("start_election", "answer_request_vote", "handle_request_vote_reply")
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
 ALL_FOLLOW_TEXTS = {
     0: "it is the only voter",
@@ -61,15 +69,12 @@ def cluster_status(view: ClusterView) -> ClusterStatus:
         return ClusterStatus(" ".join(claims) or "No leader now.", unclear=not leaders)
     no_quorum_reason = why_no_quorum(view)
     if not leaders and no_quorum_reason:
-        text = f"No leader {_is_possible_text(view)}: {no_quorum_reason}."
+        text = _no_quorum_text(view, "No leader", no_quorum_reason)
         return ClusterStatus(text, "alarm", unclear=True)
     if not leaders:
         return ClusterStatus(f"No leader now. {election_text(view)}".rstrip(), unclear=True)
     able_leaders = [leader for leader in leaders if can_commit(view, leader)]
-    if len(leaders) > 1:
-        text = rivals_text(view, leaders, able_leaders)
-    else:
-        text = leader_text(view, leaders[0])
+    text = rivals_text(view, leaders) if len(leaders) > 1 else leader_text(view, leaders[0])
     is_transfer = leaders[0].transfer is not None
     tone: Tone = "calm"
     if no_quorum_reason:
@@ -97,7 +102,7 @@ def chances(view: ClusterView) -> dict[ServerId, bool]:
 
 
 def why_no_quorum(view: ClusterView) -> str:
-    """Why no server reaches a quorum, as a clause; "" if one does."""
+    """Why no server reaches a quorum, as a clause; "" if one does, or if that is unknown."""
     configuration = view.configuration
     running_voters = [name for name in configuration.all_voters if is_running(view.servers[name])]
     if not configuration.all_voters:
@@ -106,20 +111,34 @@ def why_no_quorum(view: ClusterView) -> str:
         return ""
     if not running_voters:
         return "no voter is running"
-    if not is_quorum(configuration, running_voters):
+    running = tally(configuration, running_voters)
+    if not running.is_met:
         verb = "is" if len(running_voters) == 1 else "are"
-        return f"only {tally(quorums(configuration, running_voters))} servers {verb} running"
+        return f"only {tally_text(running.groups)} servers {verb} running"
     if not any(
         is_quorum(configuration, reachable_voters(view, view.servers[name], configuration))
         for name in running_voters
     ):
         return f"{faulty_links_text(view)} leave no connected majority"
-    return "no server can get the votes of a majority"
+    return "no server can get the votes of a majority" if view.uses(*ELECTION_RULES) else ""
 
 
-def _is_possible_text(view: ClusterView) -> str:
-    """The predicate after "No leader". Over slow or lossy links, one may still be elected."""
-    return "can commit in time" if has_poor_links(view, view.servers.values()) else "is possible"
+def _no_quorum_text(view: ClusterView, subject: str, reason: str) -> str:
+    """A sentence on what follows if no server reaches a quorum. `subject` is such as "No leader"."""
+    if not view.uses(*ELECTION_RULES):  # a wrong rule may elect one all the same
+        return f"{subject} now, and {reason}."
+    if has_poor_links(view, view.servers.values()):  # one may still be elected
+        return f"{subject} can commit in time: {reason}."
+    return f"{subject} is possible: {reason}."
+
+
+def _ability_text(view: ClusterView, leader: ServerView) -> str:
+    """Whether a leader can commit. Under a custom commit rule, only its majority is known."""
+    is_known = bool(leader.node) or commits_as_raft(view, leader)
+    if can_commit(view, leader):
+        return "can commit" if is_known else "reaches a majority"
+    ability = "can't commit" if is_known else "has no majority"
+    return f"{ability}{in_time_suffix(view, [leader])}"
 
 
 def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
@@ -130,25 +149,16 @@ def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
 # ---- leaders
 
 
-def rivals_text(
-    view: ClusterView, leaders: list[ServerView], able_leaders: list[ServerView]
-) -> str:
+def rivals_text(view: ClusterView, leaders: list[ServerView]) -> str:
     """A sentence that lists several leaders, the latest first, and says which can commit."""
     count = COUNT_WORDS.get(len(leaders), "Many")
-    if len({leader.current_term for leader in leaders}) < len(leaders):
-        # Leaders of one term compete for the same followers, so reaching a quorum proves nothing.
-        leaders_text = ", ".join(f"{leader.id} (term {leader.current_term})" for leader in leaders)
-        return f"{count} servers believe they lead: {leaders_text}."
+    # Leaders of one term compete for the same followers, so reaching a quorum proves nothing.
+    have_own_terms = len({leader.current_term for leader in leaders}) == len(leaders)
     clauses = []
     for leader in leaders:
-        ability = (
-            "can commit"
-            if leader in able_leaders
-            else f"can't commit{in_time_suffix(view, [leader])}"
-        )
-        clauses.append(f"{leader.id} (term {leader.current_term}) {ability}")
-    leaders_text = ", ".join(clauses)
-    return f"{count} servers believe they lead: {leaders_text}."
+        name = f"{leader.id} (term {leader.current_term})"
+        clauses.append(f"{name} {_ability_text(view, leader)}" if have_own_terms else name)
+    return f"{count} servers believe they lead: {', '.join(clauses)}."
 
 
 def leader_text(view: ClusterView, leader: ServerView) -> str:
@@ -164,7 +174,7 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if leader.paused:
         no_quorum_reason = why_no_quorum(view)
         if no_quorum_reason:
-            successor_text = f"No other leader {_is_possible_text(view)}: {no_quorum_reason}."
+            successor_text = _no_quorum_text(view, "No other leader", no_quorum_reason)
         else:
             successor_text = election_text(view)
         return f"{opening}, but is paused. {successor_text}".rstrip()
@@ -197,8 +207,8 @@ def _followers_text(view: ClusterView, leader: ServerView, followers: set[Server
         )
     in_time = in_time_suffix(view, [leader])
     if leader.configuration.is_joint:
-        old, new = quorums(leader.configuration, {leader.id, *followers})
-        return f"{tally([old])} old and {tally([new])} new voters support it{in_time}"
+        support = tally(leader.configuration, {leader.id, *followers})
+        return f"{_joint_voters_text(support)} support it{in_time}"
     count = len(followers.intersection(other_voters))
     if not count:
         return f"no other server follows it{in_time}"
@@ -206,18 +216,20 @@ def _followers_text(view: ClusterView, leader: ServerView, followers: set[Server
     return f"{count} of the {len(other_voters)} other servers {verb} it{in_time}"
 
 
+def _joint_voters_text(count: Tally) -> str:
+    old, new = count.groups
+    return f"{tally_text([old])} old and {tally_text([new])} new voters"
+
+
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:
     """A sentence on why a leader can't commit, and on who may replace it."""
-    opening = (
-        f"{leader.id} leads term {leader.current_term}, "
-        f"but can't commit{in_time_suffix(view, [leader])}"
-    )
+    opening = f"{leader.id} leads term {leader.current_term}, but {_ability_text(view, leader)}"
     obstacles = majority_obstacles(view, leader)
     if not obstacles:
         voters = reachable_voters(view, leader, leader.configuration)
         names = [name for name in voters if view.servers[name].current_term > leader.current_term]
         return f"{opening}: {clause(names, 'is in a later term')}."
-    cut_names = [obstacle.address for obstacle in obstacles if is_cut_both_ways(view, obstacle)]
+    cut_names = [link.address for link in obstacles if is_cut(view, link.address, link.peer)]
     are_all_cut = len(cut_names) == len(obstacles)
     if are_all_cut:
         text = f"{opening}: it is cut off from {join_with_and(cut_names)}"
@@ -254,19 +266,15 @@ def _short_predicate(view: ClusterView, obstacle: Obstacle) -> str:
         return "has halted"
     if obstacle.kind is Kind.STOPPED:
         return "is paused" if server.alive else "is down"
-    if is_cut_both_ways(view, obstacle):
-        return "is cut off" if _is_alone(view, server.id) else f"is cut off from {obstacle.peer}"
+    if is_cut_off_from_all(view, server.id):
+        return "is cut off"
+    if is_cut(view, server.id, obstacle.peer):
+        return f"is cut off from {obstacle.peer}"
     if (server.id, obstacle.peer) in view.cut_ms:
         return "can't answer it"
     if (obstacle.peer, server.id) in view.cut_ms:
         return "does not hear it"
     return f"has a {link_problem_of(view, obstacle)} link"
-
-
-def _is_alone(view: ClusterView, name: ServerId) -> bool:
-    """Whether a server's links with all other servers are cut in both directions."""
-    peers = view.servers.keys() - {name}
-    return all((name, peer) in view.cut_ms and (peer, name) in view.cut_ms for peer in peers)
 
 
 # ---- elections
@@ -276,7 +284,7 @@ def election_text(view: ClusterView) -> str:
     """A sentence on who may become the next leader; "" if no server can become a candidate."""
     # A hopeless candidate in a minority must not hide the majority's election.
     contenders = viable_candidates(view)
-    candidates = [server for server in contenders if server.role is Role.CANDIDATE]
+    candidates = [server for server in contenders if not seeks_pre_votes(server)]
     term = max((server.current_term for server in candidates), default=0)
     rivals = [server for server in candidates if server.current_term == term]
     names = join_with_and(server.id for server in rivals)
@@ -284,7 +292,7 @@ def election_text(view: ClusterView) -> str:
         return f"{names} is a candidate in term {term}, with {_votes_text(rivals[0])}."
     if rivals:  # name no winner, since the exercises ask for it
         return f"{names} are competing for votes in term {term}."
-    pre_candidates = [server.id for server in contenders if server.pre_votes]
+    pre_candidates = [server.id for server in contenders]
     if pre_candidates:
         if len(pre_candidates) == 1:
             return f"{pre_candidates[0]} asks who would vote for it."
@@ -293,10 +301,10 @@ def election_text(view: ClusterView) -> str:
 
 
 def _votes_text(candidate: ServerView) -> str:
-    groups = quorums(candidate.configuration, candidate.votes)
-    if len(groups) > 1:
-        return f"the votes of {tally(groups[:1])} old and {tally(groups[1:])} new voters"
-    [group] = groups
+    arrived = votes(candidate).arrived
+    if len(arrived.groups) > 1:
+        return f"the votes of {_joint_voters_text(arrived)}"
+    [group] = arrived.groups
     if group.is_met:
         return "the votes of a majority"
     return f"{len(group.counted_voters)} of the {counted(group.majority, 'vote')} it needs"

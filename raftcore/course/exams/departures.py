@@ -17,7 +17,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.course.exams.situation_text import describe_situation
 from raftcore.facts.departures import RuleDeparture
-from raftcore.facts.effects import LOG_TERMS, NEXT_INDEX, ROLE, Effects
+from raftcore.facts.rule_effects import LOG_TERMS, NEXT_INDEX, ROLE, Effects
 from raftcore.fuzz.runner import replay, with_long_timeout
 from raftcore.trace.trace import Trace
 from raftcore.user_code.comparison import RuleCall

@@ -14,7 +14,7 @@ from msgspec.structs import force_setattr, replace
 from raftcore._support.reprs import short_repr, summary
 from raftcore.course.grading.suitable_rules import SUITABLE, UNSUITABLE
 from raftcore.facts.departures import RuleDeparture
-from raftcore.facts.effects import Effects
+from raftcore.facts.rule_effects import Effects
 from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.vocabulary.config import FIGURE_2, Config, check_config
 from raftcore.vocabulary.errors import ConfigError

@@ -19,7 +19,7 @@ from raftcore.consensus.log import Log
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import RecordedCall
 from raftcore.course.grading.solution import STATE_AFTER, Solution
-from raftcore.facts.effects import (
+from raftcore.facts.rule_effects import (
     MATCH_INDEX,
     NEW_ENTRIES,
     READS,

@@ -15,7 +15,7 @@ from raftcore.course.grading.exercise import (
     is_stale,
 )
 from raftcore.course.grading.variations import from_the_start, with_first_entry
-from raftcore.facts.effects import DECREASED, NEW_ENTRIES, TIMER
+from raftcore.facts.rule_effects import DECREASED, NEW_ENTRIES, TIMER
 
 
 def has_gap(call: RecordedCall) -> bool:

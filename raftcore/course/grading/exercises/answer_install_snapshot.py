@@ -26,7 +26,7 @@ from raftcore.course.grading.variations import (
     with_new_member,
     with_old_snapshot,
 )
-from raftcore.facts.effects import TIMER, Effects
+from raftcore.facts.rule_effects import TIMER, Effects
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 

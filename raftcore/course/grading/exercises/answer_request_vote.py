@@ -7,7 +7,7 @@ A text such as "left me.role =" names one effect of a call: the value that a fie
 """
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always, is_stale
-from raftcore.facts.effects import TIMER
+from raftcore.facts.rule_effects import TIMER
 
 
 def has_voted_for_another(call: RecordedCall) -> bool:

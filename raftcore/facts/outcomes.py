@@ -31,7 +31,7 @@ class Won(Struct, frozen=True):
     Attributes:
         votes: The votes that have arrived, with its own; None if its Raft does not report them.
             It is a departure if they are not a majority.
-        refusers: A departure: the voters whose refusals it has counted as votes.
+        refusers: A departure: the voters that it has counted although their refusals have arrived.
         nonvoters: A departure: the others that it has counted without a vote of this term.
     """
 
@@ -43,7 +43,7 @@ class Won(Struct, frozen=True):
 
 
 class SteppedDown(Struct, frozen=True):
-    """A leader becomes a follower in `term`. It has heard of a later term from `source`, if known."""
+    """A leader becomes a follower in `term`. A later term has come from `source`, if known."""
 
     server: ServerId
     term: Term
@@ -108,10 +108,13 @@ def win_at(trace: Trace, position: int) -> Won:
     if not candidate.reports_role:
         return Won(candidate.id, event.term)
     votes = tallies.arrived_votes(candidate)
-    counted = tallies.tally(candidate.configuration, candidate.votes)
-    others = [name for name in counted.counted_voters if name not in votes.counted_voters]
-    refusers = tuple(name for name in others if name in candidate.replies)
-    nonvoters = tuple(name for name in others if name not in refusers)
+    voters = candidate.configuration.all_voters
+    others = [
+        name for name in candidate.votes if name in voters and name not in votes.counted_voters
+    ]
+    replies = () if tallies.seeks_pre_votes(candidate) else candidate.replies
+    refusers = tuple(name for name in others if name in replies)
+    nonvoters = tuple(name for name in others if name not in replies)
     return Won(candidate.id, event.term, votes, refusers, nonvoters)
 
 

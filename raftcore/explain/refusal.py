@@ -9,7 +9,7 @@
 from collections.abc import Mapping
 
 from raftcore.explain.answer import join_sentences
-from raftcore.facts.verdicts import Refusal, Verdict, refusal_at, request_term
+from raftcore.facts.verdicts import Refusal, Request, Verdict, refusal_at, request_term
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, ServerId
@@ -255,8 +255,7 @@ def refusal_sentence(refusal: Refusal) -> str:
     if refusal.reason is Reason.LEADER_HEARD:
         return f"{opening}: {_leader_activity(refusal.server)}. Thesis 4.2.3"
     if refusal.reason in REFUSAL_SECTIONS:
-        values = _plain_values(verdict) if verdict else _bare_reason(refusal)
-        return f"{opening}: {values}. {REFUSAL_SECTIONS[refusal.reason]}"
+        return f"{opening}: {_plain_values(refusal)}. {REFUSAL_SECTIONS[refusal.reason]}"
     if refusal.reason is not Reason.UNKNOWN:
         return f"{opening}: {refusal.reason.value}."
     if verdict and verdict.reason:
@@ -317,31 +316,32 @@ def _leader_activity(voter: ServerView) -> str:
     return f"{voter.id} {activity} less than an election timeout ago"
 
 
-def _bare_reason(refusal: Refusal) -> str:
-    """The reason of a refusal whose request is unknown."""
-    if refusal.reason in _PHRASES:
-        return f"it has {_PHRASES[refusal.reason]}"
-    return "it lacks the preceding entry"
-
-
-def _plain_values(verdict: Verdict) -> str:
+def _plain_values(refusal: Refusal) -> str:
     """The values for which Figure 2 refuses the request, in words that a beginner can follow."""
-    server = verdict.server
+    server = refusal.server
     name = server.id
-    match verdict.reason, verdict.request:
-        case Reason.STALE_TERM, AppendEntries(term, leader):
+    match refusal.reason, refusal.event:
+        case Reason.STALE_TERM, AppendRefused(term=term, leader=leader):
             return f"{leader} sent it in term {term}, and {name} is in term {server.current_term}"
-        case Reason.STALE_TERM, _:
+        case Reason.STALE_TERM, VoteDenied():
             return f"{name} is already in term {server.current_term}"
-        case Reason.LOG_GAP, AppendEntries(prev_log_index=index):
+        case Reason.LOG_GAP, AppendRefused(prev_log_index=index):
             return f"{name} lacks the preceding entry, at index {index}"
-        case _, AppendEntries(prev_log_index=index):
+        case Reason.LOG_CONFLICT, AppendRefused(prev_log_index=index):
             return f"the preceding entry, at index {index}, has a different term on {name}"
-        case Reason.ALREADY_VOTED, _:
+        case Reason.ALREADY_VOTED, VoteDenied() if server.voted_for:
             choice = "itself" if server.voted_for == name else server.voted_for
             return f"it has already voted for {choice} in term {server.current_term}"
-    request = verdict.request
+        case Reason.LOG_BEHIND, _ if refusal.verdict:
+            return _log_comparison(server, refusal.verdict.request)
+        case reason, _:
+            return f"it has {_PHRASES[reason]}" if reason in _PHRASES else reason_text(reason)
+
+
+def _log_comparison(server: ServerView, request: Request) -> str:
+    """Why the voter's log is more up to date than the candidate's (§5.4.1)."""
     assert not isinstance(request, AppendEntries)
+    name = server.id
     candidate = request.candidate_id
     last_term, last_index = server.log.end
     if not request.last_log_index:

@@ -11,9 +11,10 @@ from typing import TypeAlias
 from msgspec import Struct
 
 from raftcore.trace.trace import Trace
+from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import ChangeMembership, TimeOut, TransferLeadership
-from raftcore.vocabulary.basic_types import Address
+from raftcore.vocabulary.basic_types import Address, ServerId
 
 MAX_EVENTS = 20_000
 """How far a search goes back. What has waited for longer than this has an unknown effect."""
@@ -65,10 +66,15 @@ def burst_at(trace: Trace, position: int) -> Burst:
     while end < len(trace) and _continues(trace[end - 1], trace[end], server):
         end += 1
     causes, held_from = _causes(trace, start, server)
-    state = trace.view_after(start).servers.get(server)  # None if the burst creates it
-    if state and state.timer_ms and state.timer_ms[1] <= event.at_ms:
+    timer_ms = server_at(trace, start, server).timer_ms
+    if timer_ms and timer_ms[1] <= event.at_ms:
         causes.append(Timeout())
     return Burst(server, range(start, end), causes or [None], held_from)
+
+
+def server_at(trace: Trace, position: int, name: ServerId) -> ServerView:
+    """The server before this event. One that is yet to be created has the initial state."""
+    return trace.view_after(position).servers.get(name) or ServerView(id=name)
 
 
 def _actor(event: ev.Event) -> Address | None:

@@ -47,7 +47,8 @@ def can_cause(cause: Cause, event: ev.Event, view: ClusterView, server: ServerVi
         case ev.RoleChanged(role=role) if role is CANDIDATE:
             return is_timeout or isinstance(message, PreVoteReply | TimeoutNow)
         case ev.RoleChanged() if event.term > server.current_term:
-            return term == event.term and type(message) is not PreVote
+            is_hidden_election = is_timeout and not server.reports_role
+            return is_hidden_election or (term == event.term and type(message) is not PreVote)
         case ev.RoleChanged(role=role) if role is FOLLOWER and is_raft:
             return is_timeout if is_leader else is_from_leader and term == event.term
         case ev.VoteGranted(candidate=peer) | ev.VoteDenied(candidate=peer) if peer != server.id:
@@ -128,12 +129,13 @@ def begins_step(previous: ev.Event, event: ev.Event, server: ServerView) -> bool
     """Whether the event can't belong to the same step as the one before it."""
     if server.node or not isinstance(event, ev.ServerEvent) or isinstance(event, _OUTPUTS):
         return False
-    if isinstance(event, ev.VoteDenied | ev.AppendRefused) and type(event) is type(previous):
-        return True
-    if _adopts_term(event, server):
-        return True
     # A step emits its changes of state, then its timer, and then what it sends and applies.
-    is_after_end = isinstance(previous, (ev.TimerSet, ev.MessageSent, ev.MessageRescheduled))
+    match previous:
+        case ev.VoteDenied():
+            return not isinstance(event, ev.TimerSet)
+        case ev.AppendRefused():
+            return isinstance(event, ev.AppendRefused)
+    is_after_end = isinstance(previous, ev.TimerSet | ev.MessageSent | ev.MessageRescheduled)
     return is_after_end and not isinstance(event, ev.Called | ev.Printed)
 
 
@@ -141,17 +143,12 @@ def is_immediate(event: ev.Event, view: ClusterView, server: ServerView) -> bool
     """Whether the first message that can have caused the event is sure to have done so."""
     if server.node:
         return False
-    if _adopts_term(event, server):  # This comes before any rule.
-        return True
+    if isinstance(event, ev.RoleChanged) and event.role is FOLLOWER:
+        return event.term > server.current_term  # A server adopts a term before any rule runs.
     if view.replaced_rules:
         return False
     is_new_match = isinstance(event, ev.ProgressChanged) and _is_new_match(event, server)
     return is_new_match or isinstance(event, ev.Committed)
-
-
-def _adopts_term(event: ev.Event, server: ServerView) -> bool:
-    is_follower = isinstance(event, ev.RoleChanged) and event.role is FOLLOWER
-    return is_follower and getattr(event, "term", 0) > server.current_term
 
 
 def _confirmed_index(message: Message | None) -> Index | None:

@@ -12,7 +12,7 @@ from weakref import WeakKeyDictionary
 
 from msgspec import Struct
 
-from raftcore.facts.bursts import MAX_EVENTS, Burst, Cause, Timeout, burst_at
+from raftcore.facts.bursts import MAX_EVENTS, Burst, Cause, Timeout, burst_at, server_at
 from raftcore.facts.effects import begins_step, can_answer, can_cause, continues_step, is_immediate
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ServerView
@@ -60,8 +60,8 @@ class _Effect(Struct):
     """Events that have one cause, and the range in which that is in a list of causes."""
 
     positions: range
-    can_follow: Callable[[Cause], bool]
-    begins_step: bool
+    can_follow: Callable[[Cause], bool] = bool
+    begins_step: bool = False
     is_immediate: bool = False
     earliest: int = 0
     latest: int = 0
@@ -94,8 +94,8 @@ def step_behind(trace: Trace, position: int) -> Step | None:
 
 
 def _step(trace: Trace, server: ServerId, cause: Cause, positions: range) -> Step:
-    before = trace.view_after(positions.start).servers.get(server) or ServerView(id=server)
-    after = trace.view_after(positions.stop).servers[server]
+    before = server_at(trace, positions.start, server)
+    after = server_at(trace, positions.stop, server)
     return Step(server, cause, positions, trace[positions.start : positions.stop], before, after)
 
 
@@ -105,9 +105,11 @@ def _matched_burst(trace: Trace, position: int) -> tuple[Burst, list[_Effect]]:
     if burst and position in burst.positions:
         return burst, effects
     burst = burst_at(trace, position)
-    effects = _effects(trace, burst) if len(burst.causes) > 1 else []
-    if not effects or not _match(effects, burst.causes):
-        effects = [_Effect(burst.positions, bool, True, latest=len(burst.causes) - 1)]
+    if burst.causes == [trace[burst.positions.start]]:  # the usual case: nothing has waited
+        return burst, [_Effect(burst.positions)]
+    effects = _effects(trace, burst)
+    if not _match(effects, burst.causes):
+        effects = [_Effect(burst.positions, latest=len(burst.causes))]
     groups = effects[:1]
     for effect in effects[1:]:
         group = groups[-1]
@@ -126,7 +128,7 @@ def _effects(trace: Trace, burst: Burst) -> list[_Effect]:
     for position in burst.positions:
         event = trace[position]
         view = trace.view_after(position)
-        server = view.servers[burst.server]
+        server = server_at(trace, position, burst.server)
         can_follow = partial(can_cause, event=event, view=view, server=server)
         if effects and continues_step(previous, event, server):
             effects[-1].positions = range(effects[-1].positions.start, position + 1)

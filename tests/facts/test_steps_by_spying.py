@@ -12,16 +12,17 @@ from helpers.random_faults import act_at_random, repair
 from helpers.seeds import seeds
 from solutions.plain_raft import PlainRaft
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, Saved
+from raftcore.facts import bursts
 from raftcore.facts.steps import Timeout, step_at, step_behind
 from raftcore.nodes.adapter import NodeAdapter
 from raftcore.server import Server
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
-from raftcore.vocabulary.messages import ClientReply, is_reply
+from raftcore.vocabulary.messages import ClientReply, RequestVoteReply, is_reply
 
 WRONG_RULES = [bug.rules for bug in PLANTED_BUGS.values() if bug.rules]
 
@@ -109,6 +110,8 @@ def runs(spy: Spy, kind: str) -> Iterator[Cluster]:
 
 
 KINDS = ["Raft", "wrong rules", "another Raft"]
+UNKNOWN_PER_KNOWN = {"Raft": 0.25, "wrong rules": 0.5, "another Raft": 3}
+"""For messages that have waited. The events of another Raft reveal the least."""
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -125,7 +128,7 @@ def test_a_cause_is_the_true_one_and_is_seldom_unknown(spy: Spy, kind: str):
             if isinstance(delivery, ev.MessageDelivered):
                 counts[delivery.at_ms < event.at_ms, step.cause is not None] += 1
     assert counts[False, False] < counts[False, True] / 50
-    assert counts[True, False] < counts[True, True] / 2
+    assert counts[True, False] < counts[True, True] * UNKNOWN_PER_KNOWN[kind]
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -144,3 +147,60 @@ def test_a_reply_leads_to_its_request_and_to_the_state_that_decided(spy: Spy, ki
                 assert spy.is_cause(step.cause, event.message), (cluster, position)
                 assert state == spy.states[id(event.message)], (cluster, position)
     assert counts[False] < counts[True] / 10
+
+
+def refuse_without_reason(me: Any, request: Any) -> RequestVoteReply:
+    return RequestVoteReply(me.current_term, me.id, False)
+
+
+def cluster_with_three_waiting_requests() -> Cluster:
+    """S2 resumes, and refuses S1's requests of terms 1, 2 and 3 without any event for that."""
+    cluster = Cluster(
+        3, 0, FIGURE_2, Rules(answer_request_vote=refuse_without_reason), checks=False
+    )
+    cluster.pause("S2")
+    for _ in range(3):
+        cluster.time_out("S1")
+        cluster.run_for(40)
+    cluster.resume("S2")
+    cluster.run_for(5)
+    return cluster
+
+
+def replies_of_s2(cluster: Cluster) -> list[int]:
+    events = enumerate(cluster.trace)
+    return [at for at, event in events if type(event) is ev.MessageSent and event.source == "S2"]
+
+
+def test_replies_that_look_alike_answer_the_requests_in_their_order():
+    cluster = cluster_with_three_waiting_requests()
+    steps = [step_behind(cluster.trace, position) for position in replies_of_s2(cluster)]
+    assert [(step.before.current_term, step.message.term) for step in steps] == [
+        (0, 1),
+        (1, 2),
+        (2, 3),
+    ]
+
+
+def test_the_cause_is_unknown_after_a_wait_that_is_too_long_to_search(
+    monkeypatch: pytest.MonkeyPatch,
+):
+    monkeypatch.setattr(bursts, "MAX_EVENTS", 10)
+    cluster = cluster_with_three_waiting_requests()
+    trace = cluster.trace
+    changes = [at for at, event in enumerate(trace) if type(event) is ev.RoleChanged]
+    steps = [step_at(trace, position) for position in changes if trace[position].server == "S2"]
+    assert {step.cause for step in steps} == {None}
+    assert {step_behind(trace, position) for position in replies_of_s2(cluster)} == {None}
+
+
+def test_each_event_of_a_server_has_a_step_even_its_creation(spy: Spy):
+    cluster = run_with_waits(spy, seed=0)
+    repair(cluster)
+    cluster.run_for(1_000)
+    cluster.add_server()
+    assert any(type(event) is ev.Created for event in cluster.trace)
+    for position, event in enumerate(cluster.trace):
+        if isinstance(event, ev.ServerEvent):
+            step = step_at(cluster.trace, position)
+            assert step.events[position - step.positions.start] is event

@@ -111,6 +111,8 @@ def subjects(text: str, predicate: str) -> set[str]:
         (Config(), Rules(answer_request_vote=deny_every_vote)),
         (Config(), Rules(answer_request_vote=refuse_silently)),
         (PRODUCTION, Rules(answer_pre_vote=refuse_pre_vote_silently)),
+        (Config(), Rules(handle_request_vote_reply=lambda _me, _reply: None)),
+        (PRODUCTION, Rules(handle_pre_vote_reply=lambda _me, _reply: None)),
     ],
 )
 def test_a_voter_has_answered_exactly_when_its_reply_has_arrived(config: Config, rules: Rules):

@@ -31,7 +31,6 @@ COMMITS = (
     r"counts replicas only|once it knows that|about to commit|an older term|of its own term\. §"
     r"|confirmed entr"
 )
-PRE_VOTES = r"asking for pre-votes .* not answered yet"
 RULES = {
     "advance_commit_index": COMMITS,
     "is_quorum": rf"{COMMITS}|Only a majority|needs (votes|\d)|No leader is possible|can't commit",
@@ -43,9 +42,7 @@ RULES = {
     "has_lost_majority": SWITCHES["check_quorum"],
     "hears_leader": r"hesis 4\.2\.3",
     "start_election": r"candidate in .* not answered yet",
-    "handle_request_vote_reply": r"candidate in .* not answered yet",
-    "start_pre_vote": PRE_VOTES,
-    "handle_pre_vote_reply": PRE_VOTES,
+    "start_pre_vote": r"asking for pre-votes .* not answered yet",
     "answer_pre_vote": r"asking for pre-votes .* has a more up-to-date log|can win:",
 }
 CITATIONS = SWITCHES | RULES

@@ -21,7 +21,7 @@ from raftcore.vocabulary.extension_messages import (
     PreVote,
     PreVoteReply,
 )
-from raftcore.vocabulary.messages import AppendEntriesReply, Entry, RequestVoteReply
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, RequestVoteReply
 
 Groups = tuple[tuple[str, ...], ...]
 """The groups of voters that each need a majority."""
@@ -299,7 +299,8 @@ def _process_changes(server: Server, event: Any, position: int) -> dict[str, Any
         case ev.Wiped():
             return {"log": (), "stored": 0, "term": 0}
         case ev.Started():
-            return {"log": event.entries, "stored": len(event.entries), "term": event.current_term}
+            log = tuple(map(_timeless, event.entries))
+            return {"log": log, "stored": len(log), "term": event.current_term}
         case ev.Restarted():
             changes = _rewritten(server, event.kept_index, event.entries)
             index = event.snapshot_index
@@ -309,7 +310,7 @@ def _process_changes(server: Server, event: Any, position: int) -> dict[str, Any
 
 
 def _rewritten(server: Server, kept: int, entries: tuple[Entry, ...]) -> dict[str, Any]:
-    log = server.log[:kept] + entries
+    log = server.log[:kept] + tuple(map(_timeless, entries))
     return {"log": log, "stored": min(server.stored, kept), "is_syncing": True}
 
 
@@ -317,6 +318,16 @@ def _arrived(replies: list[Flight], position: int, own: set[str]) -> Arrived:
     handled = {flight.source for flight in replies if flight.handled <= position}
     delivered = {flight.source for flight in replies if flight.delivered <= position}
     return Arrived(handled | own, delivered | own)
+
+
+def _timeless(entry: Entry) -> Entry:
+    """To a reader, entries are the same if they differ only in when they were appended."""
+    return Entry(entry.term, entry.command, entry.client_id, entry.sequence_num)
+
+
+def carried(message: AppendEntries) -> dict[int, Entry]:
+    """The entries of a message by their indexes."""
+    return dict(enumerate(map(_timeless, message.entries), message.prev_log_index + 1))
 
 
 def confirmed_index(reply: AppendEntriesReply | InstallSnapshotReply) -> int:

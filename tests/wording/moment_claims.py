@@ -19,7 +19,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from wording import fault_claims
-from wording.account import Server, confirmed_index
+from wording.account import Server, carried, confirmed_index
 from wording.claims import Claims, listed, names, need
 from wording.scene import Scene, need_all, terms
 
@@ -115,7 +115,7 @@ def is_told_to_campaign(scene: Scene, leader: str, name: str) -> None:
     _messages(scene, leader, name, TimeoutNow)
 
 
-@claim("<S> is the only voter", "<S>, the only voter")
+@claim("<S> is the only voter", "<S>, the only voter,")
 def is_the_only_voter(scene: Scene, name: str) -> None:
     scene.state(name, lambda it: it.voters == {name}, "there are other voters")
 
@@ -361,7 +361,7 @@ def appends(scene: Scene, name: str, span: range, source: str | None) -> None:
         sent = {
             (index, entry)
             for message in _messages(scene, source, name, AppendEntries)
-            for index, entry in enumerate(message.entries, message.prev_log_index + 1)
+            for index, entry in carried(message).items()
         }
         need({(index, server.entry(index)) for index in span} <= sent, "those were not sent")
 
@@ -378,7 +378,7 @@ def deletes(scene: Scene, name: str, span: range, leader: str | None) -> None:
         sent = {
             (index, entry.term)
             for message in _messages(scene, leader, name, AppendEntries)
-            for index, entry in enumerate(message.entries, message.prev_log_index + 1)
+            for index, entry in carried(message).items()
         }
         index = span[0]
         need(any(at == index and term != server.term_at(at) for at, term in sent), "no conflict")
@@ -386,9 +386,9 @@ def deletes(scene: Scene, name: str, span: range, leader: str | None) -> None:
 
 @claim("<S> already has the entries that <S> sent")
 def already_has_the_entries(scene: Scene, name: str, leader: str) -> None:
-    log = scene.servers[name].log
-    messages = _messages(scene, leader, name, AppendEntries)
-    has_them = any(log[it.prev_log_index :][: len(it.entries)] == it.entries for it in messages)
+    server = scene.servers[name]
+    sent = map(carried, _messages(scene, leader, name, AppendEntries))
+    has_them = any(all(server.entry(at) == it for at, it in entries.items()) for entries in sent)
     need(has_them, "it has other entries there")
 
 

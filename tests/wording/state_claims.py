@@ -333,6 +333,21 @@ def has_no_entry_of_its_term(scene: Scene, index: int) -> None:
     need(leader.log_end[0] < leader.term and leader.commit < index, f"it has {terms(leader)}")
 
 
+@claim("It is from term <N>, so Raft requires the same of a later entry from term <N>")
+def is_from_an_earlier_term(scene: Scene, term: int, own_term: int) -> None:
+    need(scene.me.term_at(scene.index) == term < own_term == scene.me.term, terms(scene.me))
+
+
+@claim("is safe(?:, since every later leader will have it|: only a server that has it can win)")
+def is_safe(scene: Scene) -> None:
+    """No server without the entry has a log that is as up to date as those of a majority."""
+    holders = scene.holders(scene.me, scene.index)
+    for server in scene.servers.values():
+        voters = {it.name for it in scene.servers.values() if it.log_end <= server.log_end}
+        can_win = server.name in scene.me.voters and scene.me.is_majority(voters)
+        need(server.name in holders or not can_win, f"{listed(voters)} could elect {server.name}")
+
+
 @claim("<S> has received (?:the|an earlier) request")
 def has_received_a_request(scene: Scene, name: str) -> None:
     scene.about(name)

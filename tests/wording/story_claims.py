@@ -6,9 +6,10 @@ from math import inf
 from typing import Any
 
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
-from wording.account import Account, Flight, Server
+from wording.account import Account, Flight, Server, carried
 from wording.claims import Claims, indexes, listed, names, need, numbers
 from wording.scene import Scene, need_all, terms
 
@@ -39,7 +40,8 @@ class Telling:
         self.subject = ""
         self.indexes = range(0)
         self.term = 0
-        self.told_commit = 0
+        self.told_configurations: dict[tuple[str, int], int] = {}
+        """By server and index, the position of each append of a configuration that was told."""
         self.told_messages: set[tuple[str, float]] = set()
         """The receiver and the time of each message that has had a sentence."""
         self._latest_start = 0
@@ -316,17 +318,9 @@ def _appends(story: Telling, name: str, index: int) -> list[int]:
 def appends(story: Telling, name: str, span: range) -> None:
     story.subject, story.indexes = name, span
     placed = story.tell({f"{name} appends {index}": _appends(story, name, index) for index in span})
-    # §6: the new configuration follows the commit of the joint one.
     for index, at in zip(span, placed.values(), strict=True):
-        server = story.account.servers[at][name]
-        joint = max((it for it in range(1, index) if _is_configuration(server, it)), default=0)
-        if _is_configuration(server, index) and joint and server.entry(joint).command.next_voters:
-            is_told = story.told_commit >= joint
-            need(is_told or server.commit < joint, f"the commit of entry {joint} came first")
-
-
-def _is_configuration(server: Server, index: int) -> bool:
-    return isinstance(server.entry(index).command, Configuration)
+        if isinstance(story.account.servers[at][name].entry(index).command, Configuration):
+            story.told_configurations[name, index] = at
 
 
 @claim("<S>(?: sent (?:while it led|before its crash))? copies")
@@ -351,26 +345,27 @@ def copies(story: Telling, what: str, whom: str) -> None:
 
 
 def _brings(flight: Flight, at: int, index: int, server: Server) -> bool:
-    offset = index - flight.message.prev_log_index - 1
-    entries = flight.message.entries
-    return (
-        flight.delivered < at
-        and 0 <= offset < len(entries)
-        and entries[offset] == server.entry(index)
-    )
+    return flight.delivered < at and carried(flight.message).get(index) == server.entry(index)
 
 
 def _commits(story: Telling, name: str, span: range) -> dict[int, int]:
     """Tell that the server commits these entries, and return the position of each commit."""
     story.subject, story.indexes = name, span
-    story.told_commit = max(story.told_commit, span[-1])
     parts = {
         f"{name} commits {index}": story.positions(
             ev.Committed, name, lambda old, new, index=index: old.commit < index <= new.commit
         )
         for index in span
     }
-    return dict(zip(span, story.tell(parts).values(), strict=True))
+    positions = dict(zip(span, story.tell(parts).values(), strict=True))
+    # Here even an overlap misleads: a new configuration must wait for the joint one's commit (§6).
+    for index, at in positions.items():
+        entry = story.account.servers[at][name].entry(index)
+        if entry and isinstance(entry.command, Configuration):
+            told = story.told_configurations.items()
+            later = [it for (who, it), then in told if who == name and index < it and at < then]
+            need(not later, f"it appended the configuration at {later} only after this")
+    return positions
 
 
 @claim("<S> commits <ENTRIES>")
@@ -462,17 +457,13 @@ def _tell_misses(
     story: Telling, servers: set[str], what: str, has_fault: Callable[[str, int], bool]
 ) -> None:
     """Tell that messages with these entries are lost. The fault must be one of that time."""
-    first = story.entries(what)[0] if what != "entries" else 0
+    story.entries(what)
     _, now = story.account.moment(story.now)
     parts = {}
     for name in servers:
-        lost = [
-            flight
-            for flight in story.account.flights(None, name, AppendEntries)
-            if flight.dropped < inf
-            and flight.message.prev_log_index + len(flight.message.entries) >= first
-        ]
-        ends = [int(at) for flight in lost for at in (flight.sent, flight.dropped)]
+        flights = story.account.flights(None, name, AppendEntries | InstallSnapshot)
+        lost = [it for it in flights if it.delivered == inf]
+        ends = [int(at) for it in lost for at in (it.sent, it.dropped) if at < inf]
         ends = [at for at in ends if has_fault(name, at)]
         need(ends, f"no such message to {name} is lost for that reason")
         parts[f"{name} has that fault"] = ends + [

@@ -169,7 +169,7 @@ def _broken_links(
 
 
 def _why_leader_was_lost(view: ClusterView) -> list[Obstacle]:
-    if view.last_elected not in view.configuration.all_voters:
+    if view.last_elected not in _contenders(view):
         return []
     leader = view.servers[view.last_elected]
     return obstacles_to(view, leader, [leader.id]) or majority_obstacles(view, leader)

@@ -127,7 +127,7 @@ def test_the_steps_show_that_a_timer_ends_the_split_vote():
 def test_the_steps_show_the_deciding_votes_and_a_candidate_that_refuses_another():
     student = Student(experiment(LAB, 2))
     sentences = student.step_until(lambda: student.leaders)
-    assert sentences[:2] == [Mentions("S1 votes for S4"), Mentions("S3 votes for S4 … majority")]
+    assert sentences[:2] == [Mentions("S1 votes for S4"), Mentions("S3 votes for S4")]
     assert Mentions("S5 refuses … S4 … itself") in sentences
     assert sentences[-1] == Mentions("S4 leads term 1 … S1, S3 and S4")
     assert student.leaders == {"S4": 1}

@@ -37,8 +37,8 @@ def with_leader(size: int = 3) -> Cluster:
     return cluster
 
 
-ELECTED = ["election", "vote", "election"]
-"""One of three servers has become a candidate, got a vote, and become the leader."""
+ELECTED = ["election", "vote", "vote", "election"]
+"""One of three servers has become a candidate, both others have voted, and it leads."""
 
 WRITTEN = ["copy", "commit", "answer", "apply"]
 
@@ -76,7 +76,9 @@ def test_the_restart_of_a_leader_that_crashed_ends_no_leadership():
     assert kinds(cluster) == [
         *ELECTED,
         "fault",
-        *ELECTED,
+        "election",
+        "vote",
+        "election",
         "commit",
         "action",
         "catch-up",

@@ -25,7 +25,9 @@ LAST_ENTRY = r"(?:entry |entries \d+–)(\d+)"
 def narrations(seed: int) -> tuple[Trace, dict[int, str]]:
     """A run, and its narration by the position at which each of its times ends."""
     trace = random_run(seed).trace
-    ends = sorted({trace.position_at(event.at_ms) for event in trace})
+    # At a time at which only a timer is set, the sentence of an earlier time stays.
+    times_ms = {event.at_ms for event in trace if not isinstance(event, ev.TimerSet)}
+    ends = sorted(map(trace.position_at, times_ms))
     return trace, {end: narrate(trace, end).text for end in ends}
 
 
@@ -107,7 +109,7 @@ def is_handled_at_once(trace: Trace, end: int, name: str) -> bool:
 
 
 CLAIMS: dict[str, Callable[..., bool]] = {
-    rf"A majority \((\d+) of \d+\) has confirmed {LAST_ENTRY}, .*?(?:so|but) {S}": (
+    rf"A majority \((\d+) of \d+\) has confirmed {LAST_ENTRY}, .*?(?:so|and|but) {S}": (
         majority_has_confirmed
     ),
     rf"{S}'s vote reaches {S}: (\d+) of": vote_has_arrived,

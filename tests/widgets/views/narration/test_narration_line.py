@@ -106,9 +106,10 @@ def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: C
         handle_command(player, {"type": "PreviousNotable"})
         player.publish()
         assert f"{led.leader} leads term" in line.state["text"]
-        handle_command(player, {"type": "PreviousNotable"})
-        player.publish()
-        assert line.state["text"] == Mentions(f"votes for {led.leader} … majority")
+        for _ in led.followers:
+            handle_command(player, {"type": "PreviousNotable"})
+            player.publish()
+            assert line.state["text"] == Mentions(f"votes for {led.leader} … 1 of 3")
         handle_command(player, {"type": "PreviousNotable"})
         player.publish()
         assert line.state["text"] == Mentions(f"{led.leader} … candidate")

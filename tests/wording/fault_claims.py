@@ -123,7 +123,8 @@ def named_faults_leave_no_majority(scene: Scene, sizes: list[tuple[int, int]] | 
 
 
 @claim(
-    r", so <S> can't get a majority", r"<S> leads term \d+, but can't commit(?: in time)?: [^.]*"
+    r", so <S> can't get a majority",
+    r"<S> leads term \d+, but (?:can't commit|has no majority)(?: in time)?: [^.]*",
 )
 def named_faults_leave_it_no_majority(scene: Scene, name: str) -> None:
     server = scene.servers[name]
@@ -134,6 +135,24 @@ def named_faults_leave_it_no_majority(scene: Scene, name: str) -> None:
 
 def _sizes(server: Server) -> list[tuple[int, int]]:
     return [(len(group) // 2 + 1, len(group)) for group in server.groups]
+
+
+@claim("<SS> started a later term, which made <S>, the last leader, step down")
+def deposed_the_leader(scene: Scene, servers: set[str], leader: str) -> None:
+    account = scene.account
+    step_downs = [
+        event.term
+        for at, event in account.events(ev.RoleChanged, leader)
+        if at <= scene.end and account.servers[at - 1][leader].role == "leader"
+    ]
+    need(step_downs, f"{leader} has not stepped down")
+    for name in servers:
+        changes = account.events(ev.RoleChanged, name)
+        starts = [it.term for at, it in changes if at <= scene.end and it.role.value == "candidate"]
+        need(
+            step_downs[-1] in starts,
+            f"it stepped down in term {step_downs[-1]}; {name} started {starts}",
+        )
 
 
 @claim("<N> of <N> <is> not a majority")
@@ -148,7 +167,7 @@ def are_running(scene: Scene, said: list[tuple[int, int]]) -> None:
     need(fits, f"running: {listed(running)}")
 
 
-@claim("<SS> can't hear <S>[^.]*? so (?:it )?started a later term")
+@claim("<SS> can't hear <S>[^.]*? (?:and|so)(?: so| it)? started a later term")
 def deaf_servers_started_a_term(scene: Scene, servers: set[str], leader: str) -> None:
     elections = scene.account.events(ev.RoleChanged, leader)
     led = [it.term for at, it in elections if at <= scene.end and it.role.value == "leader"]

@@ -44,6 +44,40 @@ def _followers(scene: Scene) -> set[str]:
     return followers
 
 
+@claim(r"<S> \(term \d+\) (?:can commit|reaches a majority)")
+def reaches_a_majority(scene: Scene, name: str) -> None:
+    reached = scene.reached_by(name)
+    need(scene.servers[name].is_majority(reached), f"it reaches {listed(reached)}")
+
+
+@claim(r"<S>(?: \(term \d+\) (?:can't commit|has no majority)| still [^.]* has lost its majority)")
+def has_no_majority(scene: Scene, name: str) -> None:
+    leader = scene.servers[name]
+    reached = {it for it in _reached_in_time(scene, name) if scene.servers[it].term <= leader.term}
+    is_hindered = leader.paused or _is_network_poor(scene)
+    need(is_hindered or not leader.is_majority(reached), f"it reaches {listed(reached)}")
+
+
+@claim("No (?:other )?leader is possible", "leave no connected majority", "no leader can get a")
+def nobody_can_win(scene: Scene) -> None:
+    for server in scene.servers.values():
+        reached = _reached_in_time(scene, server.name)
+        voters = {it for it in reached if scene.servers[it].log_end <= server.log_end}
+        can_win = server.runs and server.name in server.voters and server.is_majority(voters)
+        need(not can_win or _is_network_poor(scene), f"{listed(voters)} could elect {server.name}")
+
+
+@claim("A majority is connected")
+def a_majority_is_connected(scene: Scene) -> None:
+    running = [it for it in scene.servers.values() if it.runs]
+    need(any(it.is_majority(scene.reached_by(it.name)) for it in running), "none is")
+
+
+def _is_network_poor(scene: Scene) -> bool:
+    link = scene.account.configs[scene.end].healthy_link
+    return link.loss > 0 or link.delay_ms[1] >= 50
+
+
 @claim("a majority follows it")
 def a_majority_follows(scene: Scene) -> None:
     need(scene.me.is_majority(_followers(scene)), f"followers: {listed(_followers(scene))}")
@@ -199,6 +233,20 @@ def have_not_answered(scene: Scene, voters: set[str]) -> None:
         need(not has_answered or scene.me.is_syncing, f"the answer of {voter} has arrived")
 
 
+@claim(r"<SS> <has> (agreed|refused) \(reply (on its way|lost)\)")
+def replies_have_not_arrived(scene: Scene, voters: set[str], answer: str, fate: str) -> None:
+    for voter in voters:
+        replies = [it for it in _replies(scene, voter) if it.handled > scene.end]
+        fates = {(it.message.vote_granted, it.dropped <= scene.end) for it in replies}
+        need((answer == "agreed", fate == "lost") in fates, f"{voter} has sent {replies}")
+
+
+@claim("<SS> <has> a more up-to-date log")
+def have_better_logs(scene: Scene, voters: set[str]) -> None:
+    least = min(it.log_end for it in scene.servers.values())
+    need(all(scene.servers[name].log_end > least for name in voters), "no log is behind theirs")
+
+
 @claim("<SS> voted for <S>")
 def voted_for_another(scene: Scene, voters: set[str], candidate: str) -> None:
     for voter in voters:
@@ -306,7 +354,7 @@ def lost_its_commit_index(scene: Scene, name: str) -> None:
     need(max(had, default=0) >= scene.index, f"when it stopped, its commitIndex was {had}")
 
 
-@claim("Index <N> is already committed with an entry of term <N>, so <S> must delete")
+@claim("Index <N> is already committed with (?:an|another) entry of term <N>, so <S> must delete")
 def another_entry_is_committed(scene: Scene, index: int, term: int, name: str) -> None:
     committed = {it.entry(index) for it in scene.servers.values() if it.commit >= index}
     others = committed - {None, scene.servers[name].entry(index)}
@@ -370,6 +418,16 @@ def a_majority_has_confirmed(scene: Scene, name: str, index: int) -> None:
     leader = scene.about(name, index)
     confirmed = _confirmations(scene).delivered
     need(leader.is_majority(confirmed), f"confirmed: {listed(confirmed)}")
+
+
+@claim("A majority has confirmed entry <N>, but <S> has not counted")
+def a_majority_is_not_counted(scene: Scene, index: int, name: str) -> None:
+    a_majority_has_confirmed(scene, name, index)
+
+
+@claim("no voter has stored it")
+def no_voter_has_stored(scene: Scene) -> None:
+    only_these_have_stored(scene, set())
 
 
 @claim("needs <COUNTS> more confirmations?")
@@ -448,6 +506,14 @@ def band_is_about(scene: Scene, span: range, leader: str) -> None:
 @claim(": confirmed, not yet committed")
 def band_says_confirmed(scene: Scene) -> None:
     a_majority_has_confirmed(scene, scene.subject, scene.index)
+
+
+@claim(r"<SS> <has> stored [^,;.]* \(reply in flight\)")
+def confirmations_are_on_their_way(scene: Scene, servers: set[str]) -> None:
+    for name in servers:
+        replies = scene.account.flights(name, scene.subject, AppendEntriesReply)
+        flying = [it for it in replies if it.sent <= scene.end < min(it.handled, it.dropped)]
+        need(any(confirmed_index(it.message) >= scene.index for it in flying), "no such reply is")
 
 
 # ---- clients

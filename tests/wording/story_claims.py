@@ -9,7 +9,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
-from wording.account import Account, Flight, Server, carried
+from wording.account import Account, Flight, Server, carried, confirmed_index
 from wording.claims import Claims, indexes, listed, names, need, numbers
 from wording.scene import Scene, need_all, terms
 
@@ -29,6 +29,7 @@ class Telling:
         subject: The server that the story is about.
         indexes: The entries that the story is about, which is what "it" and "them" mean.
         term: The term of the last election that was told.
+        candidacies: The servers and terms of the last elections that were told together.
     """
 
     def __init__(self, account: Account) -> None:
@@ -40,6 +41,7 @@ class Telling:
         self.subject = ""
         self.indexes = range(0)
         self.term = 0
+        self.candidacies: list[tuple[str, int]] = []
         self.told_configurations: dict[tuple[str, int], int] = {}
         """By server and index, the position of each append of a configuration that was told."""
         self.told_messages: set[tuple[str, float]] = set()
@@ -213,6 +215,23 @@ def start_elections(
     story.tell({f"{it} campaigns": _role_changes(story, it, "candidate", span) for it in servers})
     winners = {name for name in servers if _role_changes(story, name, "leader", span)}
     need(not (loses and winners), f"{listed(winners)} wins one of those terms")
+    story.candidacies = [(name, term) for name in servers for term in span]
+
+
+@claim("None gets (?:more than <N> votes|the vote of another server)")
+def get_few_votes(story: Telling, most: int | None) -> None:
+    """It is about the candidacies up to this passage, and votes that arrive while they last."""
+    account = story.account
+    for name, term in story.candidacies:
+        for start in _role_changes(story, name, "candidate", [term]):
+            if account.times[story.now] <= account.times[start] and start <= story.end:
+                lasts = [
+                    at
+                    for at in range(start, story.end + 1)
+                    if account.servers[at][name].since == start
+                ]
+                votes = account.votes(name, term, lasts[-1]).handled
+                need(len(votes) <= (most or 1), f"in term {term}, {name} gets {listed(votes)}")
 
 
 @claim("<SS> refuses? to vote for it")
@@ -248,19 +267,34 @@ def _votes(story: Telling) -> set[str]:
 @claim("wins with (?:the votes? of <TO>|its own vote)([^.]*)")
 def wins_with_votes(story: Telling, voters: set[str] | None, remarks: str) -> None:
     voters = voters or set()
-    late = set(re.findall(r"the vote of (S\d+) is a late one", remarks))
-    need_all(voters - late, _votes(story), "arrived")
+    need_all(voters, _votes(story), "arrived")
     is_majority = story.servers[story.subject].is_majority({story.subject, *voters})
-    if "not a majority" in remarks:
-        need(not is_majority, "that is a majority")
-    elif not remarks:
-        need(is_majority, "that is no majority, and the story does not say so")
+    need(is_majority != ("not a majority" in remarks), f"is that a majority? {is_majority}")
 
 
-@claim("the vote of <S> is a late one from term <N>")
+@claim("the refusal of <S>")
+def counts_a_refusal(story: Telling, voter: str) -> None:
+    replies = story.account.vote_replies(story.subject, story.term)
+    refusers = [
+        it.source for it in replies if it.delivered <= story.at and not it.message.vote_granted
+    ]
+    need_all({voter}, refusers, "refused")
+
+
+@claim("a vote of <S>, a late one from term <N>")
 def counts_a_late_vote(story: Telling, voter: str, term: int) -> None:
     need(term < story.term, "that is no earlier term")
     need_all({voter}, story.account.votes(story.subject, term, story.at).delivered, "arrived")
+
+
+@claim("Its log ends in term <N>, so it is more up to date than th\\w+ of <TO>")
+def has_a_later_last_term(story: Telling, term: int, voters: set[str]) -> None:
+    account = story.account
+    need(story.servers[story.subject].log_end[0] == term, terms(story.servers[story.subject]))
+    for reply in account.vote_replies(story.subject, story.term):
+        voter = account.servers[reply.sent][reply.source]
+        if voter.name in voters and reply.delivered <= story.at:
+            need(voter.log_end[0] < term, f"{voter.name} voted with {terms(voter)}")
 
 
 @claim("<S> has also voted for (S\\d+|itself) in this term")
@@ -373,17 +407,33 @@ def commits(story: Telling, name: str, span: range) -> None:
     _commits(story, name, span)
 
 
-@claim("<SS> <has> confirmed <ENTRIES>, so <S> commits (?:it|them)(?: \\(<OF>)?")
-def commits_by_confirmations(
-    story: Telling, voters: set[str], span: range, name: str, said: Shares | None
+@claim("<SS> <has> confirmed <ENTRIES>, (so|and) <S> commits (?:it|them) \\(<OF>")
+def commits_after_confirmations(
+    story: Telling, voters: set[str], span: range, link: str, name: str, said: Shares
 ) -> None:
     for index, at in _commits(story, name, span).items():
         leader = story.account.servers[at - 1][name]
         confirmed = story.account.confirmations(leader, index, at).delivered
         need_all(voters, confirmed, f"confirmed entry {index}")
         counted = voters | confirmed & {name}
-        need(leader.is_majority(counted), f"{listed(counted)} are no majority for entry {index}")
-        need(said in (None, leader.shares(counted)), f"those are {leader.shares(counted)}")
+        need(said == leader.shares(counted), f"for entry {index}, that is {leader.shares(counted)}")
+        need(link == "and" or leader.is_majority(counted), "that is no majority")
+
+
+@claim("<S> commits <ENTRIES>, each once a majority has confirmed it")
+def commits_each_by_a_majority(story: Telling, name: str, span: range) -> None:
+    for index, at in _commits(story, name, span).items():
+        leader = story.account.servers[at - 1][name]
+        confirmed = story.account.confirmations(leader, index, at).delivered
+        need(leader.is_majority(confirmed), f"confirmed entry {index}: {listed(confirmed)}")
+
+
+@claim("<S> refuses an? [^.]*? from <S>[^.]*? and yet commits <ENTRIES>")
+def commits_from_a_refused_message(story: Telling, name: str, leader: str, span: range) -> None:
+    _commits(story, name, span)
+    replies = story.scene.replies(name, leader, AppendEntriesReply)
+    need(replies is None or not all(it.message.success for it in replies), "it refuses nothing")
+    _tell_message(story, name)
 
 
 @claim(f"although only <SS> <has> {THEM}")
@@ -407,9 +457,22 @@ def is_from_an_earlier_term(story: Telling, what: str, term: int) -> None:
     need(leader.term_at(story.entries(what)[-1]) == term < leader.term, terms(leader))
 
 
-@claim("counts <S>, since its matchIndex for S\\d+ is <N>")
-def counts_by_match_index(story: Telling, _follower: str, index: int) -> None:
-    need(index >= story.indexes[-1], "that does not cover the entry")
+@claim("for <S>, which has not confirmed entry <N>")
+def has_not_confirmed(story: Telling, name: str, index: int) -> None:
+    leader = story.servers[story.subject]
+    need(name not in story.account.confirmations(leader, index, story.at).handled, "it has")
+
+
+@claim("<S> did not have the leader's entry <N> when it confirmed it")
+def confirmed_what_it_lacked(story: Telling, name: str, index: int) -> None:
+    account = story.account
+    leader = story.servers[story.subject]
+    had = [
+        account.servers[flight.sent][name].entry(index)
+        for flight in account.flights(name, leader.name, AppendEntriesReply)
+        if flight.delivered <= story.at and confirmed_index(flight.message) >= index
+    ]
+    need(set(had) - {leader.entry(index)}, "it had that entry, or has not confirmed it")
 
 
 def _deletions(story: Telling, name: str, index: int) -> list[int]:
@@ -464,7 +527,8 @@ def _tell_misses(
         flights = story.account.flights(None, name, AppendEntries | InstallSnapshot)
         lost = [it for it in flights if it.delivered == inf]
         ends = [int(at) for it in lost for at in (it.sent, it.dropped) if at < inf]
-        ends = [at for at in ends if has_fault(name, at)]
+        # The run may end before the message is sent.
+        ends = [at for at in (*ends, len(story.account.times) - 1) if has_fault(name, at)]
         need(ends, f"no such message to {name} is lost for that reason")
         parts[f"{name} has that fault"] = ends + [
             at for at in (now, story.end) if has_fault(name, at)
@@ -495,7 +559,25 @@ def are_down_and_miss(story: Telling, servers: set[str], what: str) -> None:
     _tell_misses(story, servers, what, lambda name, at: not story.account.servers[at][name].up)
 
 
-@claim("<SS> refuses? an AppendEntries from <S>")
+@claim("<SS> <is> in a later term, and refuses? ")
+def refuse_an_old_leader(story: Telling, servers: set[str]) -> None:
+    account = story.account
+    for name in servers:
+        requests = [it for it in account.flights(None, name, AppendEntries) if it.handled < inf]
+        stale = [
+            it.handled
+            for it in requests
+            if it.message.term < account.servers[int(it.handled)][name].term
+        ]
+        story.tell({f"{name} refuses": stale}, is_remark=True)
+
+
+@claim("<S> appends [^.]*, although it is not the leader")
+def appends_without_leading(story: Telling, name: str) -> None:
+    need(story.servers[name].role != "leader", "it leads")
+
+
+@claim("<SS> refuses? an AppendEntries from <S>(?![^.]* and yet)")
 def refuse_entries(story: Telling, servers: set[str], leader: str) -> None:
     for name in servers:
         replies = story.account.flights(name, leader, AppendEntriesReply)
@@ -517,10 +599,12 @@ def _tell_message(story: Telling, receiver: str) -> None:
 @claim("The heartbeat has prevLogIndex <N>, since <S> still awaits the reply for entry <N>")
 def awaits_a_reply(story: Telling, previous: int, name: str, index: int) -> None:
     account = story.account
-    [flight, *_] = [it for follower in story.servers for it in story.scene.handled(name, follower)]
-    need(flight.message.prev_log_index == previous, "it has another one")
-    confirmed = account.confirmations(account.servers[flight.sent][name], index, flight.sent)
-    need(flight.target not in confirmed.handled, "that reply had arrived")
+    flights = [it for to in story.servers for it in story.scene.handled(name, to, AppendEntries)]
+    heartbeats = [it for it in flights if it.message.prev_log_index == previous]
+    need(heartbeats, "no message has that prevLogIndex")
+    for flight in heartbeats:
+        confirmed = account.confirmations(account.servers[flight.sent][name], index, flight.sent)
+        need(flight.target not in confirmed.handled, "that reply had arrived when it was sent")
 
 
 @claim("<S> installs a snapshot that ends with entry <N>(?:, since <S> has compacted its log)?")

@@ -125,8 +125,8 @@ def test_a_message_is_held_selected_and_dropped_and_an_event_opens_its_moment(la
     # the end of the election, which the diagram then shows
     lab.locator(".rl-playback [aria-label=moment]").press("Home")
     wait_until(lab, lambda: clock_ms(lab) == 0)
-    # the candidacy, two votes and the leader
-    lab.get_by_role("button", name="Next notable event").click(click_count=4)
+    # the candidacy, four votes and the leader
+    lab.get_by_role("button", name="Next notable event").click(click_count=6)
     leader(lab)
     event = lab.locator(".rl-space-time .point").first
     expect(event).to_be_attached(timeout=LIMIT_MS)

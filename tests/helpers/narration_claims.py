@@ -184,7 +184,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
             and (alone is None or s.after.servers[name].configuration.all_voters == (name,))
         )
     ),
-    rf"{S} votes for {S} in term {N}\.": lambda s, name, whom, term: (
+    rf"{S} votes for {S} in term {N}\..*": lambda s, name, whom, term: (
         s.after.servers[name].voted_for == whom and s.after.servers[name].current_term == int(term)
     ),
     rf"{S} learns from (\S+) that term {N} has begun, and steps down\.": lambda s, name, _, term: (

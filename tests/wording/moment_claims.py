@@ -56,10 +56,11 @@ def votes_for(scene: Scene, voter: str, candidate: str, term: int) -> None:
     need(grants or replies is None, "it sends no such vote")
 
 
-@claim("That makes a majority")
-def makes_a_majority(scene: Scene) -> None:
-    votes = scene.account.votes(scene.subject, scene.me.term, scene.end).delivered
-    need(scene.me.is_majority(votes), f"arrived: {listed(votes)}")
+@claim("A vote counts once it arrives: <S> has <OF> so far")
+def has_votes_so_far(scene: Scene, name: str, said: Shares) -> None:
+    candidate = scene.in_role(name, "candidate")
+    votes = scene.account.votes(name, candidate.term, scene.end).delivered
+    need(candidate.shares(votes) == said, f"arrived: {listed(votes)}")
 
 
 @claim("<S> has stored its vote, and sends it to <S>")
@@ -403,7 +404,10 @@ def sends_its_confirmation(scene: Scene, name: str, index: int, leader: str) -> 
     need(replies is None or any(confirmed_index(it.message) >= index for it in replies), "no")
 
 
-@claim("<S> learns that <S>'s log matches its own up to entry <N>")
+@claim(
+    "<S> learns that <S>'s log matches its own up to entry <N>",
+    "<S> learns that <S> has entry <N>",
+)
 def a_confirmation_arrives(scene: Scene, leader: str, follower: str, index: int) -> None:
     replies = _messages(scene, follower, leader, AppendEntriesReply)
     confirmed = list(map(confirmed_index, replies))
@@ -437,6 +441,12 @@ CONFIRMED = r"majorit\w+ \(<OF>\) <has> confirmed <ENTRIES>"
 def commits_by_a_majority(scene: Scene, said: Shares, span: range, name: str) -> None:
     leader = _need_confirmations(scene, name, span[-1], said)
     need(leader.term_at(span[-1]) == leader.term, "the entry is from an earlier term")
+    commits(scene, name, span)
+
+
+@claim(rf"{CONFIRMED}(?:, from \S+ own term)?, and <S> commits")
+def commits_beside_a_majority(scene: Scene, said: Shares, span: range, name: str) -> None:
+    _need_confirmations(scene, name, span[-1], said)
     commits(scene, name, span)
 
 

@@ -97,7 +97,7 @@ def _recognition_text(event: events.LeaderRecognized, context: EventContext, ver
     is_raft = context.before.uses("answer_append_entries", "answer_install_snapshot")
     if message_term == event.term or (message_term is None and is_raft):
         return f"learns that {event.leader} {verb} term {event.term}"
-    basis = "" if message_term is None else f" because of a message of term {message_term}"
+    basis = "" if message_term is None else f", on a message of term {message_term}"
     return f"takes {event.leader} for the leader of term {event.term}{basis}"
 
 

@@ -299,7 +299,7 @@ def _process_changes(server: Server, event: Any, position: int) -> dict[str, Any
         case ev.Wiped():
             return {"log": (), "stored": 0, "term": 0}
         case ev.Started():
-            log = tuple(map(_timeless, event.entries))
+            log = tuple(map(_as_read, event.entries))
             return {"log": log, "stored": len(log), "term": event.current_term}
         case ev.Restarted():
             changes = _rewritten(server, event.kept_index, event.entries)
@@ -310,7 +310,7 @@ def _process_changes(server: Server, event: Any, position: int) -> dict[str, Any
 
 
 def _rewritten(server: Server, kept: int, entries: tuple[Entry, ...]) -> dict[str, Any]:
-    log = server.log[:kept] + tuple(map(_timeless, entries))
+    log = server.log[:kept] + tuple(map(_as_read, entries))
     return {"log": log, "stored": min(server.stored, kept), "is_syncing": True}
 
 
@@ -320,14 +320,14 @@ def _arrived(replies: list[Flight], position: int, own: set[str]) -> Arrived:
     return Arrived(handled | own, delivered | own)
 
 
-def _timeless(entry: Entry) -> Entry:
-    """To a reader, entries are the same if they differ only in when they were appended."""
-    return Entry(entry.term, entry.command, entry.client_id, entry.sequence_num)
+def _as_read(entry: Entry) -> Entry:
+    """To a reader, an entry is its term and its command."""
+    return Entry(entry.term, entry.command)
 
 
 def carried(message: AppendEntries) -> dict[int, Entry]:
     """The entries of a message by their indexes."""
-    return dict(enumerate(map(_timeless, message.entries), message.prev_log_index + 1))
+    return dict(enumerate(map(_as_read, message.entries), message.prev_log_index + 1))
 
 
 def confirmed_index(reply: AppendEntriesReply | InstallSnapshotReply) -> int:

@@ -564,11 +564,8 @@ def refuse_an_old_leader(story: Telling, servers: set[str]) -> None:
     account = story.account
     for name in servers:
         requests = [it for it in account.flights(None, name, AppendEntries) if it.handled < inf]
-        stale = [
-            it.handled
-            for it in requests
-            if it.message.term < account.servers[int(it.handled)][name].term
-        ]
+        ends = [(it.message, account.moment(int(it.handled))[1]) for it in requests]
+        stale = [at for message, at in ends if message.term < account.servers[at][name].term]
         story.tell({f"{name} refuses": stale}, is_remark=True)
 
 
@@ -603,8 +600,9 @@ def awaits_a_reply(story: Telling, previous: int, name: str, index: int) -> None
     heartbeats = [it for it in flights if it.message.prev_log_index == previous]
     need(heartbeats, "no message has that prevLogIndex")
     for flight in heartbeats:
-        confirmed = account.confirmations(account.servers[flight.sent][name], index, flight.sent)
-        need(flight.target not in confirmed.handled, "that reply had arrived when it was sent")
+        replies = account.flights(flight.target, name, AppendEntriesReply)
+        confirmed = [confirmed_index(it.message) for it in replies if it.handled < flight.sent]
+        need(not confirmed or confirmed[-1] < index, "that reply had arrived when it was sent")
 
 
 @claim("<S> installs a snapshot that ends with entry <N>(?:, since <S> has compacted its log)?")

@@ -16,9 +16,9 @@ from msgspec.structs import replace
 from raftcore import Cluster, RuleError, Rules
 from raftcore.course.exams.harm_runs import STAGES, HarmRun, Stage
 from raftcore.course.exams.rule_changes import TEXTBOOK
+from raftcore.facts.logs import has_entry
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.reducer import reduce_trace
-from raftcore.fuzz.reports.terms.replication import holds
 from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.fuzz.reports.terms.wording import word
 from raftcore.user_code.rulebook import Rulebook
@@ -27,7 +27,6 @@ from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import AppendEntriesReply, RequestVoteReply
 from raftcore.vocabulary.reasons import Reason
-
 
 
 class Told:
@@ -155,7 +154,9 @@ def test_the_story_has_each_fault_in_its_order(told: Told):
 
 def test_wins_and_step_downs_are_those_of_the_leaderships(told: Told):
     rows = list(told.tables.leaderships.itertuples())
-    wins = [(win.server, win.term, at_ms) for win, _, at_ms in told.facts(facts.Won)]
+    wins = [
+        (win.outcome.server, win.outcome.term, at_ms) for win, _, at_ms in told.facts(facts.Won)
+    ]
     assert sorted(wins) == sorted((row.leader, row.term, row.from_ms) for row in rows)
     endings = [
         (fact.server, at_ms, fact.reason in ("election", "later term"))
@@ -170,8 +171,9 @@ def test_an_election_that_is_called_lost_is_never_won_later(told: Told):
     counts = [count for count, event in enumerate(told.trace) if type(event) is ev.VoteCounted]
     for end in [*counts[:3], len(told.trace)]:
         for stretch in reduce_trace(told.trace, end, has_details=False):
-            if isinstance(fact := stretch.facts[0], facts.Lost):
-                assert not wins & {(loss.server, loss.term) for loss in fact.candidacies}
+            for fact in stretch.facts:
+                if isinstance(fact, facts.Lost):
+                    assert not wins & {(loss.server, loss.term) for loss in fact.candidacies}
 
 
 def test_a_commit_names_a_majority_whose_replies_have_arrived(told: Told):
@@ -190,14 +192,21 @@ def test_a_commit_names_a_majority_whose_replies_have_arrived(told: Told):
             for reply in replies[: bisect_right(replies, to_ms, key=lambda reply: reply.at_ms)]
             if reply.target == commit.server and confirmed_index(reply.message) >= index
         }
-        assert set(commit.confirmers) <= senders
+        assert confirmers_of(commit) <= senders
         if told.is_correct:
-            for voters in commit.configuration.voter_groups:
-                assert len({commit.server, *commit.confirmers} & set(voters)) > len(voters) / 2
-        for name in commit.confirmers:
+            assert commit.is_by_majority
+            for group in commit.confirmations.groups if commit.confirmations else ():
+                assert len(set(group.counted_voters) & set(group.voters)) > len(group.voters) / 2
+        for name in confirmers_of(commit):
             views = [view for view in views_at(told, to_ms) if name in view.servers]
             states = [view.servers[name].alive for view in views]
             assert (name not in commit.down) in states
+
+
+def confirmers_of(commit: facts.Committed) -> set[str]:
+    if commit.confirmations is None:
+        return set()
+    return set(commit.confirmations.counted_voters) - {commit.server}
 
 
 def confirmed_index(reply) -> int:
@@ -229,7 +238,10 @@ def test_copies_and_retries_are_in_the_log_table(told: Told):
 
 
 def test_each_deletion_is_told_and_comes_before_the_copy(told: Told):
-    deletions = [(fact.server, max(fact.indexes)) for fact, _, _ in told.facts(facts.Deleted)]
+    deletions = [
+        (fact.outcome.step.server, max(fact.outcome.indexes))
+        for fact, _, _ in told.facts(facts.Deleted)
+    ]
     for fact, _, _ in told.facts(facts.Overwritten):
         deletions += [(name, max(indexes)) for name, indexes in fact.deleted.items()]
     removals = told.tables.removals.query("removed_by == 'conflict'")
@@ -283,8 +295,9 @@ def test_a_reply_predates_a_crash_exactly_if_its_sender_is_down():
             servers = cluster.trace.view_after(stretch.end).servers
             for fact in stretch.facts:
                 if isinstance(fact, facts.Committed):
-                    assert fact.cause.predates_crash != servers[fact.cause.source].alive
-                    outcomes.add(fact.cause.predates_crash)
+                    for name in confirmers_of(fact):
+                        assert (name in fact.down) != servers[name].alive
+                        outcomes.add(name in fact.down)
     assert outcomes == {True, False}
 
 
@@ -305,7 +318,7 @@ def had_entry_when_confirming(trace, follower: str, index: int, term: int) -> bo
     for position, event in enumerate(trace):
         if isinstance(event, ev.MessageSent) and event.source == follower:
             log = trace.view_after(position).servers[follower].log
-            if confirmed_index(event.message) >= index and holds(log, index, term):
+            if confirmed_index(event.message) >= index and has_entry(log, index, term):
                 return True
     return False
 
@@ -330,13 +343,14 @@ def test_a_commit_tells_true_confirmations_from_false_ones(rule, size: int, run_
             if leader.role != "leader":
                 continue
             text = word(commit, size, has_details=True)
-            counted_names = set(re.findall(r"matchIndex for (S\d)", text))
+            counted_names = set(re.findall(r"matchIndex \d+ for (S\d)", text))
             if "although only" in text:
                 faulty_count += 1
-                assert len({leader.id, *commit.confirmers, *counted_names}) > size / 2, text
+                assert len({leader.id, *confirmers_of(commit), *counted_names}) > size / 2, text
             index = commit.indexes[-1]
-            for name in commit.confirmers if run.cluster.violations else ():
-                assert had_entry_when_confirming(trace, name, index, leader.log.term_at(index))
+            for name in confirmers_of(commit) if run.cluster.violations else ():
+                had_entry = had_entry_when_confirming(trace, name, index, leader.log.term_at(index))
+                assert had_entry != (f"{name} did not have the leader's entry" in text), text
     assert faulty_count
 
 

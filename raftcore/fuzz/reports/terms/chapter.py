@@ -82,13 +82,12 @@ def captions(chapters: Iterable[Chapter]) -> list[Passage]:
 def _continues(caption: Passage, passage: Passage) -> bool:
     if len(caption.text) + len(passage.text) >= CAPTION_CHARACTERS:
         return False
-    if caption.kind == "win":  # The picture of that moment shows all that happens at it.
-        return passage.at_ms == caption.at_ms and passage.kind != "win"
-    if passage.kind == "repair":  # The caption before it shows the fault.
-        return caption.kind == "repair"
-    if passage.kind == caption.kind == "change":  # One message may change several things.
-        return passage.at_ms == caption.at_ms
-    return passage.kind == "answer" or caption.kind in ("prelude", "repair")
+    is_same_moment = passage.at_ms == caption.at_ms  # Then one picture shows both.
+    if caption.kind == "win":
+        return is_same_moment and passage.kind != "win"
+    if caption.kind in ("prelude", "repair"):  # A fault is shown before it is repaired.
+        return is_same_moment or passage.kind != "repair"
+    return passage.kind == "answer" or (is_same_moment and passage.kind == "change")
 
 
 def describe_logs(view: ClusterView) -> str:

@@ -102,13 +102,13 @@ class Replication:
     def _obstacle(
         self, view: ClusterView, server: ServerView
     ) -> tuple[Reason | None, Iterable[Index]]:
-        """What keeps entries from this server, and their indexes. No fault ends within a stretch."""
+        """What keeps entries from this server, and their indexes."""
         if not server.alive:
             return Reason.SERVER_DOWN, self.offered
         if (self.leader, server.id) in view.cut_ms:
             return Reason.LINK_CUT, self.offered
         reason, indexes = self.failures.get(server.id, (None, ()))
-        # The message was sent before that fault ended.
+        # A fault lasts for a whole stretch, so this message was sent before its fault ended.
         return Reason.LOST if reason in (Reason.SERVER_DOWN, Reason.LINK_CUT) else reason, indexes
 
     def _standing(self, view: ClusterView) -> facts.Standing:

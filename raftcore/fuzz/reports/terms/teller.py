@@ -9,7 +9,7 @@ from raftcore.fuzz.reports.terms.reducer import reduce_trace
 from raftcore.fuzz.reports.terms.wording import word
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.actions import Heal, Restart, Resume
+from raftcore.vocabulary.actions import Heal, Partition, Restart, Resume
 
 FEW_COMMANDS = 8
 
@@ -67,9 +67,9 @@ def _passage(at_ms: float, clauses: list[str], fact: facts.Fact) -> Passage:
             return Passage(at_ms, text, "win")
         case facts.Answered():
             return Passage(at_ms, text, "answer")
-        case facts.Rebooted() | facts.Acted(action=Heal() | Restart() | Resume()):
+        case facts.Rebooted() | facts.Acted(action=Heal() | Partition() | Restart() | Resume()):
             return Passage(at_ms, text, "repair")
-        case facts.CutOff(restores_links=True) | facts.Acted(restores_links=True):
+        case facts.CutOff(restores_links=True):
             return Passage(at_ms, text, "repair")
         case facts.Acted() | facts.CutOff() | facts.Candidacy() | facts.Lost():
             return Passage(at_ms, text, "prelude")

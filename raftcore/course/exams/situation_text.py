@@ -63,7 +63,11 @@ def describe_situation(server: ServerId, rule: str, me: Any, request: Any) -> st
             return f"{subject}, has {state}{_describe_progress(me, request)}."
     if rule == "advance_commit_index":
         match_indexes = {peer: progress.match_index for peer, progress in me.progress.items()}
-        return f"{subject}, has {state}. Its matchIndex is {indexes_in_words(match_indexes)}."
+        next_indexes = {peer: progress.next_index for peer, progress in me.progress.items()}
+        return (  # A changed rule may read either.
+            f"{subject}, has {state}. Its matchIndex is {indexes_in_words(match_indexes)}. "
+            f"Its nextIndex is {indexes_in_words(next_indexes)}."
+        )
     occasion = "wins" if rule == "start_leading" else "times out"
     return f"{subject}, {occasion} with {state}."
 

@@ -159,7 +159,7 @@ def test_wins_and_step_downs_are_those_of_the_leaderships(told: Told):
     ]
     assert sorted(wins) == sorted((row.leader, row.term, row.from_ms) for row in rows)
     endings = [
-        (fact.server, at_ms, fact.reason in ("election", "later term"))
+        (fact.outcome.server, at_ms, fact.outcome.reason == "later term")
         for fact, _, at_ms in told.facts(facts.SteppedDown)
     ]
     ended_rows = [row for row in rows if row.ended_by == "stepped down"]
@@ -339,7 +339,8 @@ def test_a_commit_tells_true_confirmations_from_false_ones(rule, size: int, run_
             commit = stretch.facts[-1]
             if not isinstance(commit, facts.Committed):
                 continue
-            leader = trace.view_after(stretch.end).servers[commit.server]
+            servers = trace.view_after(stretch.end).servers
+            leader = servers[commit.server]
             if leader.role != "leader":
                 continue
             text = word(commit, size, has_details=True)
@@ -349,8 +350,11 @@ def test_a_commit_tells_true_confirmations_from_false_ones(rule, size: int, run_
                 assert len({leader.id, *confirmers_of(commit), *counted_names}) > size / 2, text
             index = commit.indexes[-1]
             for name in confirmers_of(commit) if run.cluster.violations else ():
-                had_entry = had_entry_when_confirming(trace, name, index, leader.log.term_at(index))
-                assert had_entry != (f"{name} did not have the leader's entry" in text), text
+                term = leader.log.term_at(index)
+                if f"{name} did not have the leader's entry" in text:
+                    assert not has_entry(servers[name].log, index, term), text
+                else:
+                    assert had_entry_when_confirming(trace, name, index, term), text
     assert faulty_count
 
 

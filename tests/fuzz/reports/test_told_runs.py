@@ -20,7 +20,13 @@ from raftcore.fuzz.reports.terms.chapter import captions, describe_logs
 from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.messages import AppendEntriesReply, ClientRequest, Entry, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    ClientRequest,
+    Entry,
+    RequestVote,
+    RequestVoteReply,
+)
 
 NAMES = r"((?:S\d+(?:, | and )?)+)"
 ENTRIES = r"entr(?:y|ies) (\d+)(?:–(\d+))?"
@@ -115,13 +121,19 @@ def test_servers_that_win_none_of_some_terms_win_none_of_them(told: Told):
 def test_a_refusal_is_told_only_once_it_has_been_sent(told: Told):
     pattern = rf"(S\d+) starts an election for term (\d+), but[^.]*\. {NAMES} refuses? to vote"
     for at_ms, candidate, term, names in told.claims(pattern):
+        asked = {
+            delivery.target
+            for delivery in told.events(ev.MessageDelivered, at_ms)
+            if isinstance(delivery.message, RequestVote)
+            if (delivery.source, delivery.message.term) == (candidate, int(term))
+        }
         refusers = {
             sent.source
             for sent in told.events(ev.MessageSent, at_ms)
             if isinstance(sent.message, RequestVoteReply) and sent.target == candidate
-            if not sent.message.vote_granted and sent.message.term >= int(term)
+            if not sent.message.vote_granted
         }
-        assert set(names_in(names)) <= refusers
+        assert set(names_in(names)) <= asked & refusers
 
 
 def test_a_winner_has_received_the_vote_of_each_voter_that_is_named(told: Told):
@@ -248,12 +260,11 @@ def test_figure_8_says_why_the_last_candidate_wins():
     logs = {"S1": "1 2", "S2": "1", "S3": "1 3"}
     cluster = by_hand(logs, rules=Rules(advance_commit_index=commit_any_term), no_op=False)
     cluster.crash("S3")
-    for name in ("S2", "S2", "S1"):  # S1 wins a term after 3.
-        cluster.time_out(name)
-        cluster.run_for(100)
+    cluster.time_out("S1")
+    cluster.run_for(200)
     cluster.crash("S1")
     cluster.restart("S3")
-    for _ in range(3):
+    for _ in range(2):  # S2 has voted in the term of the first attempt.
         cluster.time_out("S3")
         cluster.run_for(100)
     assert text_of(cluster) == Mentions(
@@ -264,12 +275,11 @@ def test_figure_8_says_why_the_last_candidate_wins():
 
 def test_a_commit_from_a_refused_message_is_told_with_the_refusal():
     rules = Rules(answer_append_entries=commit_even_if_refused)
-    cluster = by_hand({"S1": "2", "S2": "2", "S3": "1"}, rules=rules, client_sessions=False)
+    cluster = Cluster(logs={"S1": "2", "S2": "2", "S3": "1"}, rules=rules, config=FIGURE_2)
     cluster.isolate("S3")
     cluster.time_out("S1")
     cluster.run_for(100)
     cluster.heal()
-    cluster.submit("SET x 1", through="S1")
     cluster.run_until(lambda: cluster.servers["S3"].commit_index)
     text = text_of(cluster)
     assert text == Mentions("S3 refuses … from S1 and yet commits entry 1")

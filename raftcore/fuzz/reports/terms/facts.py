@@ -57,7 +57,7 @@ class Candidacy(Struct):
     term: Term
     outcome: Literal["won", "lost", "open"] = "open"
     votes: int = 1
-    refusers: Names = ()
+    refusers: list[ServerId] = []
     has_supporter: bool = False
 
 

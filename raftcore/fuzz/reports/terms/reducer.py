@@ -131,7 +131,7 @@ class _Reducer:
             case ev.MessageSent(message=ClientReply()):
                 self._answer_positions[event.source, event.target] = self.position
             case ev.MessageSent(message=RequestVoteReply(vote_granted=False), copy_of=0):
-                self._note_refused_vote(event.target)
+                self._note_refused_vote(event.source, event.target)
             case ev.MessageDelivered():
                 self._note_delivery(event)
             case ev.MessageDropped():
@@ -218,12 +218,12 @@ class _Reducer:
                 return True
         return False
 
-    def _note_refused_vote(self, name: ServerId) -> None:
+    def _note_refused_vote(self, voter: ServerId, name: ServerId) -> None:
         server = self._trace.view_after(self.position + 1).servers[name]
         own = (other for other in reversed(self._candidacies.values()) if other.server == name)
         candidacy = next(own, None)
-        if candidacy and candidacy.outcome == "lost" and (refusers := refusers_of(server)):
-            candidacy.refusers = refusers
+        if candidacy and candidacy.outcome == "lost" and voter in refusers_of(server):
+            candidacy.refusers.append(voter)
             self._last_refusal = self.position
 
     # ---- messages

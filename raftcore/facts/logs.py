@@ -6,10 +6,13 @@ before its end, since it is made of committed entries (§7).
 """
 
 from bisect import bisect_left
+from operator import attrgetter
 
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
+
+_identity = attrgetter("term", "command", "client_id", "sequence_num")
 
 
 def holds(log: LogView, index: Index) -> bool:
@@ -24,7 +27,7 @@ def has_entry(log: LogView, index: Index, term: Term) -> bool:
 
 
 def has_same_entry(log: LogView, other: LogView, index: Index) -> bool:
-    """Whether both logs, or their snapshots, have the same term and command at the index.
+    """Whether both logs, or their snapshots, have the same term and client's command there.
 
     Under a wrong rule, entries with the same index and term may have different commands.
     """
@@ -33,7 +36,7 @@ def has_same_entry(log: LogView, other: LogView, index: Index) -> bool:
     if index > min(log.last_index, other.last_index):
         return False
     if holds(log, index) and holds(other, index):
-        return (log[index].term, log[index].command) == (other[index].term, other[index].command)
+        return _identity(log[index]) == _identity(other[index])
     return index < max(log.base_index, other.base_index) or log.term_at(index) == other.term_at(
         index
     )

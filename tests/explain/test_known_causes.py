@@ -223,3 +223,17 @@ def test_confirmations_that_a_rule_ignores_are_told_from_missing_ones() -> None:
     cluster.run_for(100)
     text = why_not_committed(cluster.view, 1)
     assert text == Mentions("confirmation from S1, S2 and S3, but its matchIndex for … is below 1")
+
+
+def test_a_commit_without_a_majority_does_not_make_the_next_leader_delete_its_entry() -> None:
+    rules = Rules(advance_commit_index=lambda me: me.commit_to(me.synced_index))
+    cluster = Cluster(size=3, seed=1, rules=rules, checks=False, client_sessions=False)
+    old_leader = cluster.run_until_converged()
+    cluster.isolate(old_leader)
+    cluster.submit("SET x 1", through=old_leader)
+    cluster.run_until(lambda: cluster.leader not in (None, old_leader))
+    [follower] = set(cluster.followers) - {old_leader}
+    cluster.crash(cluster.leader)
+    text = why_not_committed(cluster.view, 2, follower)
+    assert text == Mentions(f"{old_leader} counts index 2 as committed … differs")
+    assert "delete" not in text

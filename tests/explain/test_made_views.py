@@ -169,7 +169,7 @@ def test_compacted_entry_is_the_same_everywhere() -> None:
     sentence = why_not_committed(
         cluster_view(known, follower("S2", 2, term=2), follower("S3")), 1, "S2"
     )
-    assert sentence == Mentions("Index 1 … committed … term 1 … S2 … delete … entry … §5.3")
+    assert sentence == Mentions("S1 … index 1 … committed … term 1 … differs from S2's … §5.3")
 
 
 def test_server_that_deleted_a_committed_entry_does_not_know_it() -> None:

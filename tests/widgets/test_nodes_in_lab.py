@@ -177,11 +177,24 @@ def all_texts(cluster: Cluster) -> str:
 @pytest.mark.parametrize("node", [PlainRaft, Silent, Resigns])
 def test_a_node_is_not_explained_by_the_built_in_raft(node):
     invented = (
-        r".*(it knows that \d|confirmed entr|confirmation|No majority has answered|no-op|lease"
+        r".*(it knows that \d|confirmed entr|No majority has answered|no-op|lease"
         r"|heartbeat round|answer reads|nothing new|refused: unknown|: unknown"
         r"|\binf\b|is about to append).*"
     )
     assert re.findall(invented, all_texts(eventful(node))) == []
+
+
+def test_the_confirmations_of_a_silent_node_are_the_replies_that_reached_it():
+    cluster = Cluster(size=5, seed=1, node=Silent)
+    cluster.client().set("x", 1)
+    leader = cluster.run_until_converged()
+    near, *far = cluster.followers
+    for name in far:
+        cluster.set_link(name, leader, delay_ms=90)
+    cluster.submit("SET x 2", through=leader)
+    cluster.run_for(80)
+    text = why_not_committed(cluster.view, cluster.view.servers[leader].log.last_index)
+    assert f"confirmation from {' and '.join(sorted([leader, near]))};" in text
 
 
 def test_what_a_node_does_not_report_is_unknown():

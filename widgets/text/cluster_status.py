@@ -26,7 +26,9 @@ from raftcore.facts.reach import (
     is_cut,
     is_cut_off_from_all,
     is_running,
+    possible_followers,
     reachable_voters,
+    reaches,
     true_followers,
 )
 from raftcore.facts.tallies import Tally, commits_as_raft, seeks_pre_votes, tally, votes
@@ -225,10 +227,11 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
     """A sentence on why a leader can't commit, and on who may replace it."""
     opening = f"{leader.id} leads term {leader.current_term}, but {_ability_text(view, leader)}"
     obstacles = majority_obstacles(view, leader)
-    if not obstacles:
-        voters = reachable_voters(view, leader, leader.configuration)
-        names = [name for name in voters if view.servers[name].current_term > leader.current_term]
-        return f"{opening}: {clause(names, 'is in a later term')}."
+    if not obstacles:  # It reaches a majority, but only with servers that are in later terms.
+        missing = tally(leader.configuration, possible_followers(view, leader)).missing_voters
+        clauses = _obstacle_clauses(view, obstacles_to(view, leader, missing))
+        names = [name for name in missing if reaches(view, leader, name)]
+        return f"{opening}: {join_clauses([*clauses, clause(names, 'is in a later term')])}."
     cut_names = [link.address for link in obstacles if is_cut(view, link.address, link.peer)]
     are_all_cut = len(cut_names) == len(obstacles)
     if are_all_cut:

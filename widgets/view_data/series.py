@@ -68,9 +68,9 @@ STEP_MS = 10.0
 FULL_BANDS = 1_000
 FULL_STEPS = 2_000
 
-BAND_EVENTS: EventTypes = (LEADERSHIP_EVENTS | FAULT_EVENTS | {Started, ConfigurationChanged}) - {
-    Acted
-}
+BAND_EVENTS: EventTypes = (
+    LEADERSHIP_EVENTS | FAULT_EVENTS | {Started} | {ConfigurationChanged}
+) - {Acted}
 """The events that determine the bands of servers and faults.
 
 Actions are left out because a busy run has many. They are not needed, since a partition can be

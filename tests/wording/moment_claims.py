@@ -4,6 +4,11 @@ from collections.abc import Callable
 from itertools import pairwise, product
 from typing import Any
 
+from wording import fault_claims
+from wording.account import Server, carried, confirmed_index
+from wording.claims import Claims, listed, names, need
+from wording.scene import Scene, need_all, terms
+
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
@@ -18,10 +23,6 @@ from raftcore.vocabulary.messages import (
     ClientRequest,
     RequestVoteReply,
 )
-from wording import fault_claims
-from wording.account import Server, carried, confirmed_index
-from wording.claims import Claims, listed, names, need
-from wording.scene import Scene, need_all, terms
 
 claim = Claims(fault_claims.claim)
 

@@ -29,13 +29,14 @@ SWITCHES = {
 }
 COMMITS = (
     r"counts replicas only|once it knows that|about to commit|an older term|of its own term\. §"
-    r"|confirmed entr"
+    r"|confirmed entr(?![^.]*, and S\d+ commits)"
 )
 RULES = {
     "advance_commit_index": COMMITS,
     "is_quorum": rf"{COMMITS}|Only a majority|needs (votes|\d)|No leader is possible|can't commit",
     "answer_append_entries": (
-        r"conflicting entry|(which|follow,|\d,) has a different term|log conflicts|will delete"
+        r"conflicting entry|(which|follow,|\d,) has a different term|will delete"
+        r"|log conflicts(?! with leader)"  # The messages show the conflict behind a deletion.
     ),
     "answer_request_vote": r"candidate in .* has a more up-to-date log|could elect two|can win:",
     "answer_read": r"confirm\w* that it|lease has not ended|can't answer reads",

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from raftcore.facts.outcomes import step_down_at, win_at
-from raftcore.facts.steps import Timeout
+from raftcore.facts.steps import Step, Timeout
 from raftcore.facts.tallies import votes
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
@@ -130,7 +130,7 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
     elif step.delivery and isinstance(step.message, PreVoteReply):
         arrival = _arrival_text(step.delivery.source, context.server(name), is_pre_vote=True)
         text = f"{arrival}. {name} {predicate}"
-    elif not isinstance(step.cause, Timeout):
+    elif not _is_timeout(step):
         text = f"{name} {predicate}"
     elif len(rivals := _timed_out_together(event, context)) > 1:
         text = (
@@ -143,13 +143,20 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
     return about_step(text, step)
 
 
-def _timed_out_together(event: events.ServerEvent, context: EventContext) -> tuple[ServerId, ...]:
+def _is_timeout(step: Step) -> bool:
+    """Whether the server's timer has run out. Another Raft may not report a timer at all."""
+    return isinstance(step.cause, Timeout) and step.before.timer_ms is not None
+
+
+def _timed_out_together(
+    event: events.RoleChanged | events.PreVoteStarted, context: EventContext
+) -> tuple[ServerId, ...]:
     """The servers that have the same event in this moment, each because its timer ran out."""
     names = []
     for place, other in enumerate(context.moment.events):
-        is_alike = type(other) is type(event) and replace(other, server=event.server) == event
-        if is_alike and isinstance(EventContext(context.moment, place).step.cause, Timeout):
-            names.append(other.server)
+        if isinstance(other, type(event)) and replace(other, server=event.server) == event:
+            if other is event or _is_timeout(EventContext(context.moment, place).step):
+                names.append(other.server)
     return tuple(dict.fromkeys(names))
 
 
@@ -213,7 +220,7 @@ def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Nar
     """A server asks the others whether it would win."""
     name = event.server
     predicate = f"asks who would vote for it in term {event.term}. Thesis 9.6"
-    if not isinstance(context.step.cause, Timeout):
+    if not _is_timeout(context.step):
         return Narration(f"{name} {predicate}", (name,))
     rivals = _timed_out_together(event, context)
     if len(rivals) > 1:

@@ -135,7 +135,7 @@ def commits_when_confirmed(said: Said, name: ServerId, index: Index) -> bool:
     return True
 
 
-def commits_at_once(said: Said, name: ServerId, index: Index) -> bool:
+def commits_at_once(said: Said, index: Index, name: ServerId) -> bool:
     views = [view for view in said.views if view.at_ms == said.now.at_ms]
     return views[-1].servers[name].commit_index >= index
 

@@ -26,6 +26,7 @@ class Timeout(Struct, frozen=True):
 
 Cause: TypeAlias = ev.MessageDelivered | ev.Synced | Timeout | None
 
+_OPENERS = ev.MessageDelivered, ev.Synced, ev.Resumed, ev.SnapshotTaken
 # A server takes no step with these events, so messages may be waiting both before and after them.
 _PASSIVE = (
     ev.TimerSet,
@@ -57,13 +58,13 @@ class Burst(Struct, frozen=True):
 def burst_at(trace: Trace, position: int) -> Burst:
     """The burst with this event, which is a server's own, or a message to or from a server."""
     event = trace[position]
-    server = event.target if isinstance(event, ev.MessageDelivered) else _actor(event)
+    server = _subject(event)
     assert server
     start = position
-    while start and _continues(trace[start - 1], trace[start], server):
+    while goes_on(trace, start):
         start -= 1
     end = position + 1
-    while end < len(trace) and _continues(trace[end - 1], trace[end], server):
+    while goes_on(trace, end):
         end += 1
     causes, held_from = _causes(trace, start, server)
     timer_ms = server_at(trace, start, server).timer_ms
@@ -77,20 +78,23 @@ def server_at(trace: Trace, position: int, name: ServerId) -> ServerView:
     return trace.view_after(position).servers.get(name) or ServerView(id=name)
 
 
-def _actor(event: ev.Event) -> Address | None:
+def goes_on(trace: Trace, position: int) -> bool:
+    """Whether there is an event at this position, in the same burst as the one before it."""
+    if not 0 < position < len(trace):
+        return False
+    previous = trace[position - 1]
+    event = trace[position]
+    if isinstance(event, _OPENERS) or previous.at_ms != event.at_ms:
+        return False
+    return _subject(event) == _subject(previous)
+
+
+def _subject(event: ev.Event) -> Address | None:
     if isinstance(event, ev.ServerEvent):
         return event.server
+    if isinstance(event, ev.MessageDelivered):
+        return event.target
     return event.source if isinstance(event, ev.MessageSent | ev.MessageRescheduled) else None
-
-
-def _continues(previous: ev.Event, event: ev.Event, server: Address) -> bool:
-    if (
-        isinstance(event, ev.Synced | ev.Resumed | ev.SnapshotTaken)
-        or previous.at_ms != event.at_ms
-    ):
-        return False
-    is_delivery = isinstance(previous, ev.MessageDelivered) and previous.target == server
-    return _actor(event) == server and (is_delivery or _actor(previous) == server)
 
 
 def _causes(trace: Trace, start: int, server: Address) -> tuple[list[Cause], int | None]:

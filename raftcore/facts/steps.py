@@ -12,7 +12,7 @@ from weakref import WeakKeyDictionary
 
 from msgspec import Struct
 
-from raftcore.facts.bursts import MAX_EVENTS, Burst, Cause, Timeout, burst_at, server_at
+from raftcore.facts.bursts import MAX_EVENTS, Burst, Cause, Timeout, burst_at, goes_on, server_at
 from raftcore.facts.effects import begins_step, can_answer, can_cause, continues_step, is_immediate
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ServerView
@@ -102,10 +102,10 @@ def _step(trace: Trace, server: ServerId, cause: Cause, positions: range) -> Ste
 def _matched_burst(trace: Trace, position: int) -> tuple[Burst, list[_Effect]]:
     """The burst with this event, and its events in groups that have the same possible causes."""
     burst, effects = _latest_matches.get(trace, (None, []))
-    if burst and position in burst.positions:
+    if burst and position in burst.positions and not goes_on(trace, burst.positions.stop):
         return burst, effects
     burst = burst_at(trace, position)
-    if burst.causes == [trace[burst.positions.start]]:  # the usual case: nothing has waited
+    if burst.causes in ([trace[burst.positions.start]], [None]):  # There is nothing to tell apart.
         return burst, [_Effect(burst.positions)]
     effects = _effects(trace, burst)
     if not _match(effects, burst.causes):
@@ -117,8 +117,7 @@ def _matched_burst(trace: Trace, position: int) -> tuple[Burst, list[_Effect]]:
             group.positions = range(group.positions.start, effect.positions.stop)
         else:
             groups.append(effect)
-    if burst.positions.stop < len(trace):  # Otherwise the burst may still grow.
-        _latest_matches[trace] = burst, groups
+    _latest_matches[trace] = burst, groups
     return burst, groups
 
 

@@ -86,6 +86,8 @@ def step_behind(trace: Trace, position: int) -> Step | None:
         return None
     burst = burst_at(trace, send_position)
     bursts = [burst] if burst.held_from is None else [burst_at(trace, burst.held_from), burst]
+    if bursts[0].causes[0] is None and burst.held_from is not None:
+        return None  # The requests of the replies that were held are unknown.
     request = _answered_request(trace, send_position, bursts)
     for origin in bursts:
         if request and request in origin.causes:

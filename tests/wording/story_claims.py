@@ -304,7 +304,7 @@ def has_voted_twice(story: Telling, voter: str, rival: str) -> None:
     need(story.scene.has_voted(voter, rival, story.term), f"{voter} has not voted for {rival}")
 
 
-@claim("the log of <S> is more up to date")
+@claim("<S> has a more up-to-date log")
 def has_a_better_log(story: Telling, voter: str) -> None:
     account = story.account
     replies = account.flights(voter, story.subject, RequestVoteReply)

@@ -320,7 +320,7 @@ def test_a_vote_for_an_outdated_log_and_the_loss_that_follows_are_pointed_out():
     elect(cluster, "S3")
     write(cluster, "z")
     assert text_of(cluster) == Mentions(
-        "Term 2: S3 wins … log of S2 is more up to date … S2 delete … entries 2–3 … were committed"
+        "Term 2: S3 wins … S2 has a more up-to-date log … S2 delete … entries 2–3 … were committed"
         " … S2 had already applied"
         " … entry 2 … S3 commits … SET z 1 of term 2 in place of the committed SET y 1 of term 1"
     )

@@ -8,6 +8,7 @@ from typing import assert_never
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.checks.format import describe_entry
 from raftcore.cluster.client_calls import short_command
+from raftcore.explain.refusal import reason_phrase
 from raftcore.facts.tallies import Tally
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.chapter import with_verb
@@ -177,7 +178,7 @@ def _flaws_of_win(win: facts.Won) -> Iterator[str]:
     for voter, rival in win.other_votes.items():
         yield f"{voter} has also voted for {'itself' if rival == voter else rival} in this term"
     for voter in win.better_logs:
-        yield f"the log of {voter} is more up to date"
+        yield f"{voter} has {reason_phrase(Reason.LOG_BEHIND)}"
 
 
 def _miscounted_vote(win: facts.Won, voter: ServerId) -> str:

@@ -152,11 +152,14 @@ def _timed_out_together(
     event: events.RoleChanged | events.PreVoteStarted, context: EventContext
 ) -> tuple[ServerId, ...]:
     """The servers that have the same event in this moment, each because its timer ran out."""
-    names = []
-    for place, other in enumerate(context.moment.events):
-        if isinstance(other, type(event)) and replace(other, server=event.server) == event:
-            if other is event or _is_timeout(EventContext(context.moment, place).step):
-                names.append(other.server)
+    moment = context.moment
+    names = [
+        other.server
+        for place, other in enumerate(moment.events)
+        if isinstance(other, type(event))
+        and replace(other, server=event.server) == event
+        and (other is event or _is_timeout(EventContext(moment, place).step))
+    ]
     return tuple(dict.fromkeys(names))
 
 

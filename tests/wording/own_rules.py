@@ -47,6 +47,13 @@ def commits_before_checking(me, request):
     return RAFT.answer_append_entries(me, request)
 
 
+def commits_although_it_refuses(me, request):
+    reply = RAFT.answer_append_entries(me, request)
+    if not reply.success and request.term == me.current_term:
+        me.commit_to(min(request.leader_commit, me.log.last_index))
+    return reply
+
+
 def confirms_its_whole_log(me, request):
     reply = RAFT.answer_append_entries(me, request)
     return reply.replace(match_index=me.log.last_index) if reply.success else reply
@@ -114,27 +121,29 @@ def _rewritten(rule):
     return Rules(**{rule: lambda me, message: getattr(RAFT, rule)(me, message)})
 
 
+# Those that have misled the lab most come first, so that the quick test has them.
 WRONG_RULES = _by_name(
     {
+        "handle_append_entries_reply": (matches_own_log, takes_refusals_for_success),
+        "answer_client_request": (anyone_appends,),
+        "handle_request_vote_reply": (counts_refusals, counts_old_votes),
+        "answer_append_entries": (
+            commits_although_it_refuses,
+            commits_before_checking,
+            accepts_old_terms,
+            never_learns_commits,
+            confirms_its_whole_log,
+            deletes_what_follows,
+        ),
         "answer_request_vote": (
             vote_twice,
             deny_every_vote,
             votes_for_any_log,
             grants_without_voting,
         ),
-        "handle_request_vote_reply": (counts_refusals, counts_old_votes),
         "handle_pre_vote_reply": (counts_refused_pre_votes,),
         "is_quorum": (half_is_enough,),
-        "answer_append_entries": (
-            accepts_old_terms,
-            never_learns_commits,
-            commits_before_checking,
-            confirms_its_whole_log,
-            deletes_what_follows,
-        ),
-        "handle_append_entries_reply": (matches_own_log, takes_refusals_for_success),
         "advance_commit_index": (commits_at_once, commits_at_next_index),
-        "answer_client_request": (anyone_appends,),
         "answer_read": (read_at_once,),
     }
 )

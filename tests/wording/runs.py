@@ -23,16 +23,17 @@ SETTINGS = (
 )
 COMMANDS = ("SET x 1", "SET x 2", "APPEND x a", "GET x", "CAS x 1 3")
 BUGS = {f"bug {number}": bug.rules for number, bug in PLANTED_BUGS.items()}
+EVEN_KINDS = ({"Raft": None}, CORRECT_RULES)
+ODD_KINDS = (WRONG_RULES, WRONG_RULES, WRONG_RULES, EXAM_RULES, BUGS)
 
 
 def rules_of(seed: int) -> tuple[str, AnyRules]:
-    """The name and the rules of a run."""
-    random = Random(f"rules {seed}")
-    if seed % 2:
-        kind = random.choice((WRONG_RULES, WRONG_RULES, WRONG_RULES, EXAM_RULES, BUGS))
-    else:
-        kind = random.choice(({"Raft": None}, CORRECT_RULES))
-    return random.choice(list(kind.items()))
+    """The name and the rules of a run. They take turns, so that a few runs have many of them."""
+    kinds = ODD_KINDS if seed % 2 else EVEN_KINDS
+    turn, place = divmod(seed // 2, len(kinds))
+    kind = kinds[place]
+    number = turn * kinds.count(kind) + kinds[:place].count(kind)
+    return list(kind.items())[number % len(kind)]
 
 
 def random_run(seed: int) -> Cluster:

@@ -431,8 +431,7 @@ def commits_each_by_a_majority(story: Telling, name: str, span: range) -> None:
 @claim("<S> refuses an? [^.]*? from <S>[^.]*? and yet commits <ENTRIES>")
 def commits_from_a_refused_message(story: Telling, name: str, leader: str, span: range) -> None:
     _commits(story, name, span)
-    replies = story.scene.replies(name, leader, AppendEntriesReply)
-    need(replies is None or not all(it.message.success for it in replies), "it refuses nothing")
+    need(_may_refuse(story.account, story.at, name, leader), "it refuses nothing")
     _tell_message(story, name)
 
 
@@ -577,13 +576,16 @@ def appends_without_leading(story: Telling, name: str) -> None:
 @claim("<SS> refuses? an AppendEntries from <S>(?![^.]* and yet)")
 def refuse_entries(story: Telling, servers: set[str], leader: str) -> None:
     for name in servers:
-        replies = story.account.flights(name, leader, AppendEntriesReply)
-        refusals = [it.sent for it in replies if not it.message.success]
         requests = story.account.flights(leader, name, AppendEntries)
-        handled = [it.handled for it in requests if it.handled < inf]
-        decisions = [max(at for at in handled if at < sent) for sent in refusals]
+        handled = [int(it.handled) for it in requests if it.handled < inf]
+        decisions = [at for at in handled if _may_refuse(story.account, at, name, leader)]
         story.tell({f"{name} refuses": decisions}, is_remark=True)
         _tell_message(story, name)
+
+
+def _may_refuse(account: Account, at: int, name: str, leader: str) -> bool:
+    replies = Scene(account, *account.moment(at)).replies(name, leader, AppendEntriesReply)
+    return replies is None or not all(it.message.success for it in replies)
 
 
 def _tell_message(story: Telling, receiver: str) -> None:

@@ -2,14 +2,14 @@
 
 import textwrap
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Literal, NamedTuple
 
 from raftcore.checks.format import describe_entry
 from raftcore.facts.logs import has_entry, has_same_entry
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import join_with_and, log_text
 
 LINE_WIDTH = 65
@@ -99,8 +99,8 @@ def describe_logs(view: ClusterView) -> str:
     names_by_log: dict[str, list[ServerId]] = defaultdict(list)
     for name, log in logs.items():
         text = _describe_log(log)
-        if index := _ambiguous_index(log, logs.values()):
-            text += f" with {describe_entry(log[index])} at index {index}"
+        if entries := list(_ambiguous_entries(log, logs.values())):
+            text += f" with {join_with_and(entries)}"
         names_by_log[text].append(name)
     if len(names_by_log) == 1 < len(view.servers):
         return f"all have {next(iter(names_by_log))}"
@@ -109,14 +109,13 @@ def describe_logs(view: ClusterView) -> str:
     )
 
 
-def _ambiguous_index(log: LogView, logs: Collection[LogView]) -> Index:
-    """The first of the last entries for which another log has another command of its term, or 0."""
+def _ambiguous_entries(log: LogView, logs: Collection[LogView]) -> Iterator[str]:
+    """Those of its last entries for which another log has another command of the same term."""
     first_index = max(log.base_index, log.last_index - MAX_LISTED_ENTRIES) + 1
     for index in range(first_index, log.last_index + 1):
-        for other in logs:
-            if has_entry(other, index, log[index].term) and not has_same_entry(other, log, index):
-                return index
-    return 0
+        rivals = [other for other in logs if has_entry(other, index, log[index].term)]
+        if not all(has_same_entry(rival, log, index) for rival in rivals):
+            yield f"{describe_entry(log[index])} at index {index}"
 
 
 def _describe_log(log: LogView) -> str:

@@ -6,10 +6,12 @@ before its end, since it is made of committed entries (§7).
 """
 
 from bisect import bisect_left
+from operator import attrgetter
 
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.messages import Entry
 
 
 def holds(log: LogView, index: Index) -> bool:
@@ -23,8 +25,14 @@ def has_entry(log: LogView, index: Index, term: Term) -> bool:
     return index < log.base_index or (index <= log.last_index and log.term_at(index) == term)
 
 
+def is_same_entry(entry: Entry, other: Entry) -> bool:
+    """Whether they have one term, and one command of one client. Another Raft may drop the time."""
+    fields = attrgetter("term", "command", "client_id")
+    return bool(fields(entry) == fields(other))
+
+
 def has_same_entry(log: LogView, other: LogView, index: Index) -> bool:
-    """Whether both logs, or their snapshots, have the same term and command at the index.
+    """Whether both logs, or their snapshots, have the same term and request at the index.
 
     Under a wrong rule, entries with the same index and term may have different commands.
     """
@@ -33,7 +41,7 @@ def has_same_entry(log: LogView, other: LogView, index: Index) -> bool:
     if index > min(log.last_index, other.last_index):
         return False
     if holds(log, index) and holds(other, index):
-        return (log[index].term, log[index].command) == (other[index].term, other[index].command)
+        return is_same_entry(log[index], other[index])
     return index < max(log.base_index, other.base_index) or log.term_at(index) == other.term_at(
         index
     )

@@ -178,9 +178,11 @@ def append_at(trace: Trace, position: int) -> Appended | None:
     step = step_at(trace, position)
     if not step.delivery or not isinstance(step.message, AppendEntries):
         return Appended(step, entries, server.id if server.role is LEADER else None)
-    sent_entries = _sent_entries(step)
+    sent = _sent_entries(step)
     unsent = tuple(
-        index for index in entries if not _is_copy(entries[index], sent_entries.get(index))
+        index
+        for index, entry in entries.items()
+        if index not in sent or not logs.is_same_entry(entry, sent[index])
     )
     return Appended(step, entries, step.delivery.source, _refusal(step), unsent)
 
@@ -204,7 +206,3 @@ def _sent_entries(step: Step) -> dict[Index, Entry]:
     if isinstance(step.message, AppendEntries):
         return dict(enumerate(step.message.entries, step.message.prev_log_index + 1))
     return {}
-
-
-def _is_copy(entry: Entry, original: Entry | None) -> bool:
-    return original is not None and (entry.term, entry.command) == (original.term, original.command)

@@ -286,6 +286,18 @@ def test_a_commit_from_a_refused_message_is_told_with_the_refusal():
     assert text.count("refuses") == 1
 
 
+def test_a_server_that_restarts_before_an_entry_arrives_does_not_miss_it():
+    cluster = by_hand(EMPTY, delay_ms=10)
+    cluster.crash("S3")
+    cluster.time_out("S1")
+    cluster.run_until(lambda: cluster.view.leaders)
+    cluster.run_for(5)
+    cluster.restart("S3")
+    cluster.run_for(100)
+    assert text_of(cluster) == Mentions("S1 appends entry 1 … S3 is restarted … to S2 and S3")
+    assert "misses" not in text_of(cluster)
+
+
 def test_a_request_that_the_network_duplicates_is_not_called_a_retry():
     cluster = Cluster(size=3, seed=1, config=FIGURE_2)
     leader = cluster.run_until_elected()
@@ -308,7 +320,7 @@ def test_a_request_that_the_network_duplicates_is_not_called_a_retry():
         (
             WRONG_RULES[1],
             "S3 appends entry 1 (SET a 1) … not the leader … (SET o 1), and copies it to S2."
-            ' … S1 and S2 have "1" with SET o 1 … S3 has "1" with SET a 1',
+            ' … S1 and S2 have "1" with SET o 1 from C2 … S3 has "1" with SET a 1 from C1',
         ),
         (Rules(advance_commit_index=commit_by_next_index), "nextIndex … only S1 has it"),
     ],

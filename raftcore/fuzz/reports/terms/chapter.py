@@ -115,7 +115,8 @@ def _ambiguous_entries(log: LogView, logs: Collection[LogView]) -> Iterator[str]
     for index in range(first_index, log.last_index + 1):
         rivals = [other for other in logs if has_entry(other, index, log[index].term)]
         if not all(has_same_entry(rival, log, index) for rival in rivals):
-            yield f"{describe_entry(log[index])} at index {index}"
+            sender = f" from {log[index].client_id}" if log[index].client_id else ""
+            yield f"{describe_entry(log[index])}{sender} at index {index}"
 
 
 def _describe_log(log: LogView) -> str:

@@ -85,6 +85,7 @@ class _Reducer:
             for position, event in enumerate(trace[:end])
             if type(event) is ev.EntriesAppended
         }
+        self._delivered_ids = {event.id for event in trace if type(event) is ev.MessageDelivered}
         self._replications: dict[tuple[ServerId, Term], Replication] = {}
         self._candidacies: dict[int, facts.Candidacy] = {}
         self._last_refusal = 0
@@ -149,7 +150,7 @@ class _Reducer:
         """State what the leaders and candidates have done since the last single fact."""
         stretches = []
         for replication in self._replications.values():
-            stated = list(replication.reduce(self._view, self._told_obstacles))
+            stated = list(replication.reduce(self._view, self._told_obstacles, self._delivered_ids))
             if stated:
                 stretches.append(facts.Stretch(replication.start, replication.end, stated))
         if self._candidacies:
@@ -465,7 +466,9 @@ def _awaits_reply(
     request = cause.message
     if not isinstance(request, AppendEntries) or request.entries or cause.is_late:
         return False
-    progress = view.servers[cause.source].progress.get(follower.id)
+    leader = view.servers[cause.source]
+    progress = leader.progress.get(follower.id)
     if not progress or follower.log.term_at(index) != request.term:
         return False
-    return progress.next_index == index == request.prev_log_index + 1
+    is_awaited = leader.confirmed.get(follower.id, 0) < index
+    return is_awaited and progress.next_index == index == request.prev_log_index + 1

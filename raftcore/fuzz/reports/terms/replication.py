@@ -1,7 +1,7 @@
 """The facts of what one leader appends, copies and commits while nothing else happens."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.facts.logs import has_entry
@@ -46,9 +46,8 @@ class Replication:
     def add_failure(self, follower: ServerId, request: AppendEntries, reason: Reason) -> None:
         if follower not in self.failures or self.failures[follower][0] is not reason:
             self.failures[follower] = reason, set()
-        first_index = request.prev_log_index + 1
-        self.failures[follower][1].update(range(first_index, first_index + len(request.entries)))
-        self.offer(first_index, request.entries)
+        self.failures[follower][1].update(_indexes_of(request))
+        self.offer(request.prev_log_index + 1, request.entries)
 
     def add_commit(self, commit: facts.Committed) -> None:
         """Join a commit to the earlier ones, and keep only what is true of them all."""
@@ -60,8 +59,13 @@ class Replication:
                 commit.down = ()
         self.commit = commit
 
-    def reduce(self, view: ClusterView, told: Obstacles) -> Iterator[facts.Fact]:
-        """The facts of the stretch, which ends in `view`. Adds its obstacles to those `told`."""
+    def reduce(
+        self, view: ClusterView, told: Obstacles, delivered_ids: Container[int]
+    ) -> Iterator[facts.Fact]:
+        """The facts of the stretch, which ends in `view`. Adds its obstacles to those `told`.
+
+        `delivered_ids` are those of all messages that arrive, even after the stretch.
+        """
         standing = self._standing(view)
         appended = self.appended
         if self.deleted:  # A follower deletes after the leader appends, and before it copies.
@@ -72,11 +76,13 @@ class Replication:
             yield facts.Overwritten(self.leader, standing, self.deleted, self.lost, stores)
         if appended or self.copied:
             yield facts.Replicated(self.leader, standing, appended, self.repeats, self.copied)
-        yield from self._misses(view, told)
+        yield from self._misses(view, told, delivered_ids)
         if self.commit:
             yield self.commit
 
-    def _misses(self, view: ClusterView, told: Obstacles) -> Iterator[facts.Missed]:
+    def _misses(
+        self, view: ClusterView, told: Obstacles, delivered_ids: Container[int]
+    ) -> Iterator[facts.Missed]:
         missing_indexes = {}
         names_by_reason = defaultdict(list)
         for name, server in view.servers.items():
@@ -86,6 +92,14 @@ class Replication:
             missing_indexes[name] = {
                 index for index in indexes if not has_entry(server.log, index, self.offered[index])
             }
+            for sent in view.messages.values():  # A fault may end before a message arrives.
+                request = sent.message
+                if (
+                    sent.target == name
+                    and sent.id in delivered_ids
+                    and isinstance(request, AppendEntries)
+                ):
+                    missing_indexes[name].difference_update(_indexes_of(request))
             if missing_indexes[name] or reason in (Reason.REFUSED, Reason.LOG_GAP):
                 names_by_reason[reason].append(name)
                 told.add((self.leader, name, reason))
@@ -118,3 +132,7 @@ class Replication:
         if server.role is not LEADER or server.current_term != self.term:
             return "stepped down"
         return "superseded" if self.term < view.last_elected_term else "leads"
+
+
+def _indexes_of(request: AppendEntries) -> range:
+    return range(request.prev_log_index + 1, request.prev_log_index + len(request.entries) + 1)

@@ -11,7 +11,8 @@ from operator import attrgetter
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.messages import Entry
+
+_identity = attrgetter("term", "command", "client_id", "sequence_num")
 
 
 def holds(log: LogView, index: Index) -> bool:
@@ -25,14 +26,8 @@ def has_entry(log: LogView, index: Index, term: Term) -> bool:
     return index < log.base_index or (index <= log.last_index and log.term_at(index) == term)
 
 
-def is_same_entry(entry: Entry, other: Entry) -> bool:
-    """Whether they have one term, and one command of one client. Another Raft may drop the time."""
-    fields = attrgetter("term", "command", "client_id")
-    return bool(fields(entry) == fields(other))
-
-
 def has_same_entry(log: LogView, other: LogView, index: Index) -> bool:
-    """Whether both logs, or their snapshots, have the same term and request at the index.
+    """Whether both logs, or their snapshots, have the same term and client's command there.
 
     Under a wrong rule, entries with the same index and term may have different commands.
     """
@@ -41,7 +36,7 @@ def has_same_entry(log: LogView, other: LogView, index: Index) -> bool:
     if index > min(log.last_index, other.last_index):
         return False
     if holds(log, index) and holds(other, index):
-        return is_same_entry(log[index], other[index])
+        return identity(log[index]) == identity(other[index])
     return index < max(log.base_index, other.base_index) or log.term_at(index) == other.term_at(
         index
     )

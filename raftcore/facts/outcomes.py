@@ -182,7 +182,7 @@ def append_at(trace: Trace, position: int) -> Appended | None:
     unsent = tuple(
         index
         for index, entry in entries.items()
-        if index not in sent or not logs.is_same_entry(entry, sent[index])
+        if index not in sent or logs.identity(entry) != logs.identity(sent[index])
     )
     return Appended(step, entries, step.delivery.source, _refusal(step), unsent)
 

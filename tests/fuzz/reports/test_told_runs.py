@@ -319,8 +319,10 @@ def test_a_request_that_the_network_duplicates_is_not_called_a_retry():
         (WRONG_RULES[0], "S3 wins with its own vote … not a majority … the refusal of S1"),
         (
             WRONG_RULES[1],
-            "S3 appends entry 1 (SET a 1) … not the leader … (SET o 1), and copies it to S2."
-            ' … S1 and S2 have "1" with SET o 1 from C2 … S3 has "1" with SET a 1 from C1',
+            (
+                "S3 appends entry 1 (SET a 1) … not the leader … (SET o 1), and copies it to S2."
+                ' … S1 and S2 have "1" with SET o 1 from C2 … S3 has "1" with SET a 1 from C1'
+            ),
         ),
         (Rules(advance_commit_index=commit_by_next_index), "nextIndex … only S1 has it"),
     ],

@@ -165,13 +165,10 @@ def membership_change_ended(event: events.MembershipChangeEnded) -> str:
 
 
 def vote_denied(event: events.VoteDenied) -> str:
-    term_text = f" in term {event.term}" if event.pre_vote else ""
-    return f"{vote_refusal_text(event)}{term_text}: {reason_text(event.reason)}"
-
-
-def vote_refusal_text(event: events.VoteDenied) -> str:
     verb = "pre-vote" if event.pre_vote else "vote"
-    return f"{event.server} refuses to {verb} for {event.candidate}"
+    term_text = f" in term {event.term}" if event.pre_vote else ""
+    reason = reason_text(event.reason)
+    return f"{event.server} refuses to {verb} for {event.candidate}{term_text}: {reason}"
 
 
 def vote_counted(event: events.VoteCounted) -> str:

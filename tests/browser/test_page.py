@@ -103,14 +103,15 @@ def test_the_story_is_told_in_both_directions(open_page, failover):
     expect(told).to_contain_text("All servers start as followers")
     forward.click()
     expect(told).to_contain_text("becomes a candidate in term 1")
-    forward.click()
-    expect(told).to_contain_text("votes for")
-    forward.click()
-    expect(told).to_contain_text("majority (3 of 5)")
+    for _ in range(4):
+        sentence = told.text_content()
+        forward.click()
+        expect(told).not_to_have_text(sentence)
+        expect(told).to_contain_text("votes for")
     forward.click()
     expect(told).to_contain_text("leads term 1")
     back.click()
-    expect(told).to_contain_text("majority (3 of 5)")
+    expect(told).to_contain_text("votes for")
 
 
 EARLY_FRAMES = (

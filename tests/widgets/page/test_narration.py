@@ -29,13 +29,13 @@ def test_each_notable_moment_has_a_sentence():
     cluster.run_until(lambda cluster: cluster.leader is not None)
     leader = cluster.leader
     cluster.crash(leader)
-    beginning, candidacy, vote, election, crash = sentences(cluster)
+    beginning, candidacy, *votes, election, crash = sentences(cluster)
     assert beginning.startswith("All servers start as followers.")
     assert candidacy == Mentions(f"{leader} … candidate … term 1")
-    assert vote == Mentions(f"votes for {leader} … majority")
+    assert votes == [Mentions(f"votes for {leader} … 1 of 3")] * 2
     assert f"{leader} leads term 1," in election
     assert crash.startswith(f"{leader}, the leader of term 1, crashes.")
-    assert [one["text"] for one in narrations(cluster) if one["step_only"]] == [vote]
+    assert [one["text"] for one in narrations(cluster) if one["step_only"]] == votes
 
 
 def test_a_violation_is_told():

@@ -8,16 +8,20 @@ the section or figure of the Raft paper that applies.
 from collections.abc import Callable
 from typing import Any
 
+from raftcore.facts.tallies import COMMIT_RULES
 from raftcore.staging import HOLDING_DELAY_MS
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions, events
-from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 from widgets.text.commands import action_text, command_text, timing_text
 from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
 from widgets.text.format import clip
 from widgets.text.messages import message_name
 from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
+
+ELECTION_RULES = "is_quorum", "start_election", "handle_request_vote_reply"
+"""The rules that decide how many votes elect a leader."""
 
 
 def crashed(event: events.Crashed, context: EventContext) -> Narration:
@@ -62,7 +66,7 @@ def halted(event: events.Halted, context: EventContext) -> Narration:
 
 
 def restarted(event: events.Restarted, context: EventContext) -> Narration:
-    """A server runs again, with what its disk has kept."""
+    """A server runs again, with what its files have kept."""
     last_index = event.kept_index + len(event.entries)
     server = context.server(event.server)
     if server.wiped:
@@ -71,16 +75,24 @@ def restarted(event: events.Restarted, context: EventContext) -> Narration:
             "which Raft assumes never happens. Figure 2"
         )
         return Narration(text, (event.server,))
+    # A process that was killed leaves files that may not be on the disk yet.
+    keeper = "files" if server.killed else "disk"
     log = f"its log up to entry {last_index}" if last_index else "an empty log"
-    if last_index < server.log.last_index:
-        verb = "was" if last_index + 1 == server.log.last_index else "were"
-        synced_clause = f", which {verb} synced," if last_index < server.synced_index else ""
-        log += f"; {entries_text(last_index + 1, server.log.last_index)}{synced_clause} {verb} lost"
-    text = (
-        f"{event.server} restarts as a follower. Its disk kept term {event.current_term} and "
-        f"{log}. Figure 2"
-    )
-    return Narration(text, (event.server,))
+    text = f"{event.server} restarts as a follower. Its {keeper} kept term {event.current_term}"
+    return Narration(f"{text} and {log}{_risk_text(server, last_index)}. Figure 2", (event.server,))
+
+
+def _risk_text(server: ServerView, last_index: Index) -> str:
+    """A clause on the entries that a restart has lost, or that a power failure still may."""
+    old_last_index = server.log.last_index
+    if last_index < old_last_index:
+        verb = "was" if last_index + 1 == old_last_index else "were"
+        synced_clause = f", which {verb} synced," if server.synced_index >= old_last_index else ""
+        return f"; {entries_text(last_index + 1, old_last_index)}{synced_clause} {verb} lost"
+    if server.killed and server.synced_index < last_index:
+        verb = "is" if server.synced_index + 1 == last_index else "are"
+        return f"; {entries_text(server.synced_index + 1, last_index)} {verb} not synced yet"
+    return ""
 
 
 def created(event: events.Created, context: EventContext) -> Narration:
@@ -125,12 +137,13 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     sides = [" ".join(group) for group in (*action.groups, other_servers) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")
-    rule = " Only a majority can elect a leader." if context.after.uses("is_quorum") else ""
+    rule = " Only a majority can elect a leader." if context.after.uses(*ELECTION_RULES) else ""
     return Narration(f"The network is split: {' | '.join(sides)}.{rule} §5.2")
 
 
 def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
-    rule = " Only a majority can elect and commit." if context.after.uses("is_quorum") else ""
+    needs_majority = context.after.uses(*ELECTION_RULES, *COMMIT_RULES)
+    rule = " Only a majority can elect and commit." if needs_majority else ""
     return Narration(f"{action.describe()}.{rule} §5.2", (action.server,))
 
 

@@ -80,7 +80,7 @@ def waits_for_disk(trace: Trace, position: int) -> bool:
     assert isinstance(delivery, ev.MessageDelivered)
     for place in range(position - 1, max(position - MAX_EVENTS, -1), -1):
         event = trace[place]
-        if _actor(event) != delivery.target:
+        if _subject(event) != delivery.target:
             continue
         # A server sends nothing while it syncs, though the network may duplicate its messages.
         if isinstance(event, ev.Synced) or (type(event) is ev.MessageSent and not event.copy_of):

@@ -36,7 +36,7 @@ def has_same_entry(log: LogView, other: LogView, index: Index) -> bool:
     if index > min(log.last_index, other.last_index):
         return False
     if holds(log, index) and holds(other, index):
-        return identity(log[index]) == identity(other[index])
+        return _identity(log[index]) == _identity(other[index])
     return index < max(log.base_index, other.base_index) or log.term_at(index) == other.term_at(
         index
     )

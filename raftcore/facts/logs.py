@@ -12,7 +12,7 @@ from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 
-_identity = attrgetter("term", "command", "client_id", "sequence_num")
+identity = attrgetter("term", "command", "client_id", "sequence_num")
 
 
 def holds(log: LogView, index: Index) -> bool:
@@ -36,7 +36,7 @@ def has_same_entry(log: LogView, other: LogView, index: Index) -> bool:
     if index > min(log.last_index, other.last_index):
         return False
     if holds(log, index) and holds(other, index):
-        return _identity(log[index]) == _identity(other[index])
+        return identity(log[index]) == identity(other[index])
     return index < max(log.base_index, other.base_index) or log.term_at(index) == other.term_at(
         index
     )

@@ -21,7 +21,13 @@ from raftcore.vocabulary.extension_messages import (
     PreVote,
     PreVoteReply,
 )
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    RequestVote,
+    RequestVoteReply,
+)
 
 Groups = tuple[tuple[str, ...], ...]
 """The groups of voters that each need a majority."""
@@ -153,12 +159,20 @@ class Account:
         return sorted(at for kind in (ev.Crashed, ev.Halted) for at, _ in self.events(kind, name))
 
     def vote_replies(self, candidate: str, term: int) -> list[Flight]:
-        """The answers to a RequestVote of this term. A refusal may carry a later term."""
+        """The answers to a RequestVote of this term.
+
+        A refusal carries the voter's own term, so it is known only by following the request.
+        """
+        asked: dict[str, float] = defaultdict(lambda: inf)
+        for voter in self.servers[-1]:
+            for flight in self.flights(candidate, voter, RequestVote):
+                if flight.message.term == term:
+                    asked[voter] = min(asked[voter], flight.delivered)
         return [
             flight
             for flight in self.flights(None, candidate, RequestVoteReply)
             if flight.message.term == term
-            or (flight.message.term > term and not flight.message.vote_granted)
+            or (not flight.message.vote_granted and asked[flight.source] < flight.sent)
         ]
 
     def pre_vote_replies(self, candidate: str, position: int) -> list[Flight]:
@@ -321,8 +335,8 @@ def _arrived(replies: list[Flight], position: int, own: set[str]) -> Arrived:
 
 
 def _as_read(entry: Entry) -> Entry:
-    """To a reader, an entry is its term and its command."""
-    return Entry(entry.term, entry.command)
+    """To a reader, entries are the same if they differ only in when they were appended."""
+    return Entry(entry.term, entry.command, entry.client_id, entry.sequence_num)
 
 
 def carried(message: AppendEntries) -> dict[int, Entry]:

@@ -3,10 +3,11 @@
 import re
 from itertools import combinations, product
 
-from raftcore.vocabulary import events as ev
 from wording.account import Server
 from wording.claims import Claims, listed, names, need
 from wording.scene import Scene
+
+from raftcore.vocabulary import events as ev
 
 claim = Claims()
 

@@ -2,16 +2,18 @@
 
 import re
 from collections import Counter
+from collections.abc import Iterable
 from random import Random
 from typing import NamedTuple
 
-from raftcore.trace.trace import Trace
 from wording import moment_claims, said, state_claims, story_claims
 from wording.account import Account
 from wording.claims import Claims, sentence_at
 from wording.runs import random_run, rules_of
 from wording.said import Said
 from wording.scene import Scene
+
+from raftcore.trace.trace import Trace
 
 ALL_KINDS = {
     kind.name
@@ -51,7 +53,7 @@ class Findings:
     def add(self, trace: Trace, run: str, seed: int = 0) -> None:
         account = Account(trace, trace.view_after(0).config)
         random = Random(seed)
-        self.add_narration(trace, run, account)
+        self._judge_moments(trace, said.moment_ends(trace), account, run)
         for text in said.about_states(trace, random):
             scene = Scene(account, text.position, text.position, text.subject, text.index)
             self._judge(state_claims.claim, scene, text, run)
@@ -60,9 +62,12 @@ class Findings:
             telling.begin_passage(text.text, text.position)
             self._judge(story_claims.claim, telling, text, run)
 
-    def add_narration(self, trace: Trace, run: str, account: Account | None = None) -> None:
-        account = account or Account(trace, trace.view_after(0).config)
-        for text in said.about_moments(trace):
+    def add_narration(self, trace: Trace, ends: Iterable[int], run: str) -> None:
+        """Judge only the narration, at the moments that end at these positions."""
+        self._judge_moments(trace, ends, Account(trace, trace.view_after(0).config), run)
+
+    def _judge_moments(self, trace: Trace, ends: Iterable[int], account: Account, run: str) -> None:
+        for text in said.about_moments(trace, ends):
             self._judge(
                 moment_claims.claim, Scene(account, *account.moment(text.position)), text, run
             )

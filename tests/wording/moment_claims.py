@@ -5,7 +5,7 @@ from itertools import pairwise, product
 from typing import Any
 
 from wording import fault_claims
-from wording.account import Server, carried, confirmed_index
+from wording.account import Arrived, Server, carried, confirmed_index
 from wording.claims import Claims, listed, names, need
 from wording.scene import Scene, need_all, terms
 
@@ -386,6 +386,13 @@ def deletes(scene: Scene, name: str, span: range, leader: str | None) -> None:
         need(any(at == index and term != server.term_at(at) for at, term in sent), "no conflict")
 
 
+@claim("<S> confirms entry <N> to <S>, but their logs differ there")
+def confirms_another_entry(scene: Scene, follower: str, index: int, leader: str) -> None:
+    a_confirmation_arrives(scene, leader, follower, index)
+    entries = {it.entry(index) for name in (follower, leader) for it in scene.states(name)}
+    need(len(entries) > 1, "they have the same entry")
+
+
 @claim("<S> already has the entries that <S> sent")
 def already_has_the_entries(scene: Scene, name: str, leader: str) -> None:
     server = scene.servers[name]
@@ -449,6 +456,17 @@ def commits_by_a_majority(scene: Scene, said: Shares, span: range, name: str) ->
 def commits_beside_a_majority(scene: Scene, said: Shares, span: range, name: str) -> None:
     _need_confirmations(scene, name, span[-1], said)
     commits(scene, name, span)
+
+
+@claim("Only <OF> confirmed (?:it|the last of them)")
+def commits_without_a_majority(scene: Scene, said: Shares) -> None:
+    leader = scene.in_role(scene.subject, "leader")
+    arrived = scene.account.confirmations(leader, scene.index, scene.end)
+    earlier = scene.account.confirmations(leader, scene.index, scene.begin)
+    counts = [some for some, _ in said]
+    between = Arrived(earlier.handled, arrived.delivered)
+    fits = any(between.allows_counts(it, counts) for it in scene.states(leader.name))
+    need(fits, f"confirmed: {listed(arrived.delivered)}")
 
 
 @claim(rf"{CONFIRMED}, but <S> can't commit it: it is from an older term")
@@ -550,6 +568,12 @@ def is_lost(scene: Scene, source: str, target: str, why: str) -> None:
         need(any(account.link(source, target, it.sent).loss for it in lost), "it loses nothing")
 
 
+@claim("<A>'s [^.]* waits at <S>, (which is paused|whose disk is syncing)")
+def a_message_waits(scene: Scene, source: str, name: str, why: str) -> None:
+    _messages(scene, source, name)
+    scene.state(name, lambda it: it.paused if "paused" in why else it.is_syncing, "it is not")
+
+
 @claim("All servers can reach each other again", "All links work again")
 def all_links_are_up(scene: Scene) -> None:
     cut = [ends for ends in product(scene.servers, repeat=2) if not scene.link(*ends).up]
@@ -563,6 +587,14 @@ def is_partitioned(scene: Scene, text: str) -> None:
 
 
 # ---- clients
+
+
+@claim("<A> hears (?:from <S> that <S> leads|that <S> does not lead)")
+def a_client_is_redirected(
+    scene: Scene, client: str, source: str | None, leader: str | None, refuser: str | None
+) -> None:
+    replies = _messages(scene, source or refuser, client, ClientReply)
+    need(any(it.reason == "not the leader" and it.leader_id == leader for it in replies), "no")
 
 
 @claim("<A> gets no answer from <S> in time, so it tries <S>")
@@ -588,6 +620,9 @@ def does_not_lead(scene: Scene, name: str) -> None:
 
 
 @claim("<S> answers <A>'s read at once, since its lease has not ended")
-def reads_by_its_lease(scene: Scene, name: str, _client: str) -> None:
+def reads_by_its_lease(scene: Scene, name: str, client: str) -> None:
     scene.in_role(name, "leader")
-    need(scene.account.configs[scene.end].reads == "lease", "there are no leases")
+    usual_mode = scene.account.configs[scene.end].reads
+    commands = [it.message.command for it in scene.account.flights(client, name, ClientRequest)]
+    modes = {it.mode or usual_mode for it in commands if hasattr(it, "mode")}
+    need("lease" in modes, "no read has asked for a lease")

@@ -21,6 +21,10 @@ def counts_refusals(me, reply):
     RAFT.handle_request_vote_reply(me, reply.replace(vote_granted=True))
 
 
+def counts_no_votes(me, reply):
+    RAFT.handle_request_vote_reply(me, reply.replace(vote_granted=False))
+
+
 def counts_old_votes(me, reply):
     RAFT.handle_request_vote_reply(me, reply.replace(term=me.current_term))
 
@@ -126,7 +130,7 @@ WRONG_RULES = _by_name(
     {
         "handle_append_entries_reply": (matches_own_log, takes_refusals_for_success),
         "answer_client_request": (anyone_appends,),
-        "handle_request_vote_reply": (counts_refusals, counts_old_votes),
+        "handle_request_vote_reply": (counts_refusals, counts_old_votes, counts_no_votes),
         "answer_append_entries": (
             commits_although_it_refuses,
             commits_before_checking,

@@ -5,12 +5,12 @@ from contextlib import suppress
 from random import Random
 
 from helpers.random_faults import possible_actions, repair
+from wording.own_rules import CORRECT_RULES, EXAM_RULES, WRONG_RULES
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.cluster.cluster import AnyRules
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
-from wording.own_rules import CORRECT_RULES, EXAM_RULES, WRONG_RULES
 
 SETTINGS = (
     {"no_op": False},

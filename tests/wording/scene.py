@@ -3,11 +3,12 @@
 from collections.abc import Callable, Collection
 from typing import Any
 
+from wording.account import Account, Flight, Server
+from wording.claims import listed, need
+
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import RequestVote
-from wording.account import Account, Flight, Server
-from wording.claims import listed, need
 
 
 class Scene:

@@ -1,11 +1,12 @@
 """Claims about a state: those of Why?, the status sentence, the band and the ring."""
 
-from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply
 from wording import fault_claims
 from wording.account import Arrived, Flight, Server, confirmed_index
 from wording.claims import Claims, listed, need
 from wording.scene import Scene, need_all, need_majority_sizes, terms
+
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply
 
 claim = Claims(fault_claims.claim)
 
@@ -332,8 +333,11 @@ def was_committed(scene: Scene, index: int) -> None:
     need(not knowing, f"it is known to {listed(knowing)}")
 
 
-@claim(r"(knows whether [^.]*)?commitIndex (?:does not survive|was lost in) a crash")
-def a_crash_lost_a_commit_index(scene: Scene, is_open: str | None) -> None:
+@claim(
+    r"(knows whether) entry <N> [^.]*commitIndex does not survive a crash",
+    r"()Entry <N> is committed, [^.]*commitIndex (?:does not survive|was lost in) a crash",
+)
+def a_crash_lost_a_commit_index(scene: Scene, is_open: str, index: int) -> None:
     """It takes the crash of a server that had committed the entry, or that might have."""
     account = scene.account
     stopped = [
@@ -344,7 +348,7 @@ def a_crash_lost_a_commit_index(scene: Scene, is_open: str | None) -> None:
     ]
     need(stopped, "no server has crashed")
     reached = [len(it.log) if is_open else it.commit for it in stopped]
-    need(max(reached) >= scene.index, "no server that crashed had committed it")
+    need(max(reached) >= index, "no server that crashed had committed it")
 
 
 @claim("<S> lost its commitIndex when it stopped")
@@ -413,16 +417,11 @@ def has_confirmations(scene: Scene, voters: set[str]) -> None:
     need(arrived.allows(voters, scene.me.voters), f"confirmed: {listed(arrived.delivered)}")
 
 
-@claim("<S> has just learned that a majority has stored entry <N>")
-def a_majority_has_confirmed(scene: Scene, name: str, index: int) -> None:
+@claim("A majority has confirmed entry <N>, (?:and|but) <S>")
+def a_majority_has_confirmed(scene: Scene, index: int, name: str) -> None:
     leader = scene.about(name, index)
     confirmed = _confirmations(scene).delivered
     need(leader.is_majority(confirmed), f"confirmed: {listed(confirmed)}")
-
-
-@claim("A majority has confirmed entry <N>, but <S> has not counted")
-def a_majority_is_not_counted(scene: Scene, index: int, name: str) -> None:
-    a_majority_has_confirmed(scene, name, index)
 
 
 @claim("no voter has stored it")
@@ -475,15 +474,16 @@ def a_held_message_has_the_entry(scene: Scene, servers: set[str], number: int) -
     need(0 < offset <= len(message.entries), "the message does not have the entry")
 
 
-@claim("<SS> <has> refused an AppendEntries")
-def a_refusal_holds_it_up(scene: Scene, servers: set[str]) -> None:
+@claim("<SS> <has> refused an AppendEntries with prevLogIndex <N>")
+def a_refusal_holds_it_up(scene: Scene, servers: set[str], index: int) -> None:
     for name in servers:
         flights = scene.account.flights(name, scene.subject, AppendEntriesReply)
         replies = [it.message for it in flights if it.sent <= scene.end]
         if scene.servers[name].is_syncing:  # Its latest reply has not left yet.
             continue
         need(any(not it.success for it in replies), f"{name} has refused nothing")
-        need(not replies[-1].success, f"{name} has since confirmed {confirmed_index(replies[-1])}")
+        last = replies[-1]
+        need(not last.success or last.match_index < index, f"{name} has caught up since")
 
 
 @claim("<S> leads term \\d+, and lacks <S>'s entry <N>")
@@ -505,7 +505,7 @@ def band_is_about(scene: Scene, span: range, leader: str) -> None:
 
 @claim(": confirmed, not yet committed")
 def band_says_confirmed(scene: Scene) -> None:
-    a_majority_has_confirmed(scene, scene.subject, scene.index)
+    a_majority_has_confirmed(scene, scene.index, scene.subject)
 
 
 @claim(r"<SS> <has> stored [^,;.]* \(reply in flight\)")
@@ -514,6 +514,12 @@ def confirmations_are_on_their_way(scene: Scene, servers: set[str]) -> None:
         replies = scene.account.flights(name, scene.subject, AppendEntriesReply)
         flying = [it for it in replies if it.sent <= scene.end < min(it.handled, it.dropped)]
         need(any(confirmed_index(it.message) >= scene.index for it in flying), "no such reply is")
+
+
+@claim("<S>'s entry <N> will never be committed\\. It was not synced, so the crash may have lost")
+def may_be_lost_in_a_crash(scene: Scene, name: str, index: int) -> None:
+    server = scene.servers[name]
+    need(not server.up and server.stored < index, f"it has synced {server.stored} entries")
 
 
 # ---- clients

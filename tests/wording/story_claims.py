@@ -5,13 +5,14 @@ from collections.abc import Callable, Iterable
 from math import inf
 from typing import Any
 
+from wording.account import Account, Flight, Server, carried, confirmed_index
+from wording.claims import Claims, indexes, listed, names, need, numbers
+from wording.scene import Scene, need_all, terms
+
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
-from wording.account import Account, Flight, Server, carried, confirmed_index
-from wording.claims import Claims, indexes, listed, names, need, numbers
-from wording.scene import Scene, need_all, terms
 
 claim = Claims()
 

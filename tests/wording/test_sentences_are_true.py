@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from helpers.samples import ALL_CASES
 from helpers.seeds import FIRST_SEED, seeds
-
 from wording.judge import ALL_KINDS, Findings
 
 CALLERS = {"__main__", "judge", "own_rules", "runs", "said", "test_sentences_are_true"}

@@ -1,6 +1,7 @@
 """The narration: what it tells of each kind of event, and that this is true."""
 
 import re
+from collections.abc import Iterable
 from functools import cache
 from random import Random
 from typing import get_args
@@ -8,13 +9,14 @@ from typing import get_args
 import pytest
 from helpers.golden import Golden
 from helpers.mentions import Mentions
-from helpers.narration_claims import CLAIMS, claims_of, is_true
 from helpers.recorded_runs import every_run, run_of
+from wording.judge import Findings
 
 from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import replication
 from raftcore.staging import by_hand
+from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
 from widgets.text.events import event_text
@@ -202,9 +204,14 @@ def story(scenario: object) -> dict[float, str]:
         at_ms: narrate(trace, trace.position_at(at_ms)).text
         for at_ms in dict.fromkeys(event.at_ms for event in trace)
     }
-    for at_ms, text in told.items():
-        assert is_true(text, trace, at_ms), f"{at_ms} ms: {text}"
+    assert_true(trace, told)
     return told
+
+
+def assert_true(trace: Trace, times: Iterable[float]) -> None:
+    findings = Findings()
+    findings.add_narration(trace, map(trace.position_at, times), "this run")
+    assert not findings.false, findings.report()
 
 
 EXAMPLES = (
@@ -223,16 +230,6 @@ EXAMPLES = (
 @pytest.mark.parametrize("scenario", EXAMPLES)
 def test_narration(scenario: object, golden: Golden) -> None:
     golden("\n".join(dict.fromkeys(story(scenario).values())))
-
-
-def test_each_claim_that_is_checked_occurs_in_the_examples():
-    seen = {
-        form
-        for scenario in EXAMPLES
-        for text in story(scenario).values()
-        for form, _ in claims_of(text)
-    }
-    assert set(CLAIMS) == seen
 
 
 def test_each_kind_of_event_is_told_or_silent():
@@ -267,9 +264,7 @@ def test_an_action_is_told_although_something_else_happened_at_the_same_time():
 def test_what_is_told_of_random_runs_is_true(seed: int) -> None:
     trace = run_of(seed).trace
     times = sorted({event.at_ms for event in trace if not isinstance(event, SILENT)})
-    for at_ms in Random(seed).sample(times, min(MOMENTS, len(times))):
-        text = narrate(trace, trace.position_at(at_ms)).text
-        assert is_true(text, trace, at_ms), f"{at_ms} ms: {text}"
+    assert_true(trace, Random(seed).sample(times, min(MOMENTS, len(times))))
 
 
 def latest(cluster: Cluster) -> Narration:

@@ -256,8 +256,8 @@ def leaves_no_majority(
 
 def _contenders(view: ClusterView) -> list[ServerId]:
     """The voters, and any leader that is removing itself (thesis 4.2.2)."""
-    voters = view.configuration.all_voters
-    return [name for name in view.servers if name in voters or name in view.leaders]
+    names = {*view.configuration.all_voters, *(leader.id for leader in view.leaders)}
+    return [name for name in view.servers if name in names]
 
 
 def _healed(view: ClusterView) -> ClusterView:

@@ -265,19 +265,6 @@ def _role_changed(view: ClusterView, event: ev.RoleChanged) -> ClusterView:
     return view
 
 
-_grant_vote = _of_server(SERVER_FOLDS[ev.VoteGranted])
-
-
-def _vote_granted(view: ClusterView, event: ev.VoteGranted) -> ClusterView:
-    """Record the vote at the voter, and at the candidate if that is still in this term."""
-    view = _grant_vote(view, event)
-    candidate = view.servers.get(event.candidate)
-    if candidate is None or candidate.current_term != event.term:
-        return view
-    granted = _including(candidate.granted, event.server)
-    return _with_server(view, replace(candidate, granted=granted))
-
-
 def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
     """Record the refusal at the candidate, if it is still asking for that vote.
 
@@ -704,7 +691,6 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     ev.Restarted: _entries_removed,
     ev.Wiped: _entries_removed,
     ev.RoleChanged: _role_changed,
-    ev.VoteGranted: _vote_granted,
     ev.VoteDenied: _vote_denied,
     ev.ProgressChanged: _progress_changed,
     ev.Created: _created,

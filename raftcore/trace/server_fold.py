@@ -43,7 +43,6 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
         leader=None,
         votes=(),
         pre_votes=(),
-        granted=(),
         arrived=(),
     )
     if server.role is not Role.LEADER:

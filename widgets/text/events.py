@@ -76,7 +76,7 @@ def append_refused(event: events.AppendRefused) -> str:
 
 def progress_changed(event: events.ProgressChanged) -> str:
     if event.match_index:
-        predicate = f"knows that {event.follower} has its log up to entry {event.match_index}"
+        predicate = f"believes that {event.follower} has its log up to entry {event.match_index}"
     else:
         predicate = f"does not know yet which entries {event.follower} has"
     return f"{event.server} {predicate}, and sends entry {event.next_index} next"
@@ -172,14 +172,11 @@ def vote_denied(event: events.VoteDenied) -> str:
 
 
 def vote_counted(event: events.VoteCounted) -> str:
+    """What the candidate counts. Under a wrong rule, the voter may have refused."""
+    noun = "pre-vote" if event.pre_vote else "vote"
     if event.voter == event.server:
-        return (
-            f"{event.server} counts its own {'pre-vote' if event.pre_vote else 'vote'} in "
-            f"term {event.term}"
-        )
-    if event.pre_vote:
-        return f"{event.voter} would vote for {event.server} in term {event.term} (pre-vote)"
-    return f"{event.server} has the vote of {event.voter} in term {event.term}"
+        return f"{event.server} counts its own {noun} in term {event.term}"
+    return f"{event.server} counts {event.voter} among its {noun}s in term {event.term}"
 
 
 def disk_changed(event: events.DiskChanged) -> str:

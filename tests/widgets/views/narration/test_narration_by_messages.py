@@ -108,6 +108,16 @@ def is_handled_at_once(trace: Trace, end: int, name: str) -> bool:
     return True
 
 
+def syncs_next(trace: Trace, end: int, name: str) -> bool:
+    """Whether the server does nothing more until a sync ends, or it stops."""
+    for event in trace[end:]:
+        if isinstance(event, ev.Synced | ev.Crashed | ev.Halted) and event.server == name:
+            return True
+        if isinstance(event, ev.MessageSent) and event.source == name and not event.copy_of:
+            return False
+    return True
+
+
 CLAIMS: dict[str, Callable[..., bool]] = {
     rf"A majority \((\d+) of \d+\) has confirmed {LAST_ENTRY}, .*?(?:so|and|but) {S}": (
         majority_has_confirmed
@@ -123,6 +133,7 @@ CLAIMS: dict[str, Callable[..., bool]] = {
     rf"\S+ \S+ reaches {S}(?:, which no longer|, and changes|, and brings|: S\d+ still)": (
         is_handled_at_once
     ),
+    rf".* waits at {S}, whose disk is syncing": syncs_next,
     rf"{S} learns that S\d+ (?:refused|would not)": is_handled_at_once,
 }
 
@@ -137,6 +148,14 @@ def test_a_claim_is_true_wherever_it_is_made(form: str):
                 assert CLAIMS[form](trace, end, *match.groups()), (seed, end, text)
                 claim_count += 1
     assert claim_count
+
+
+def test_correct_rules_are_never_said_to_depart_from_raft():
+    departure = r"counts S|although|Only \d|takes S\d+ for|which is not what|does not count"
+    # In run 126, a vote reaches a candidate that is asking for pre-votes again.
+    for seed in (*SEEDS[::2], 126):
+        _, texts = narrations(seed)
+        assert not [text for text in texts.values() if re.search(departure, text)], seed
 
 
 def test_a_step_stops_at_each_vote_that_elects_a_leader_and_none_is_called_decisive():

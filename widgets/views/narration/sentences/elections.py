@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from raftcore.facts.outcomes import step_down_at, win_at
 from raftcore.facts.steps import Step, Timeout
-from raftcore.facts.tallies import votes
+from raftcore.facts.tallies import arrived_votes, seeks_pre_votes, votes
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId
@@ -177,7 +177,7 @@ def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | 
     text = f"{event.server} votes for {event.candidate} in term {event.term}."
     candidate = context.after.servers.get(event.candidate)
     if candidate and candidate.role is Role.CANDIDATE and candidate.current_term == event.term:
-        count = tally_text(votes(candidate).arrived.groups)
+        count = tally_text(arrived_votes(candidate).groups)
         text += f" A vote counts once it arrives: {candidate.id} has {count} so far."
     return Narration(f"{text} §5.2", (event.server, event.candidate))
 
@@ -210,13 +210,18 @@ def vote_counted(event: events.VoteCounted, context: EventContext) -> Narration 
 
 def _arrival_text(voter: ServerId, candidate: ServerView, is_pre_vote: bool) -> str:
     """A sentence on a voter that a candidate counts. A wrong rule may count any reply."""
-    is_granted = candidate.replies.get(voter)
-    if is_granted is None:
-        return f"{candidate.id} counts {_miscount_text((), [voter])}"
-    if not is_granted:
+    if is_pre_vote:
+        tally = votes(candidate).arrived
+        has_arrived = candidate.replies.get(voter, False)
+    else:
+        tally = arrived_votes(candidate)
+        has_arrived = voter in candidate.arrived
+    if has_arrived:
+        noun = "pre-vote" if is_pre_vote else "vote"
+        return f"{voter}'s {noun} reaches {candidate.id}: {tally_text(tally.groups)}"
+    if voter in candidate.replies and is_pre_vote == seeks_pre_votes(candidate):
         return f"{candidate.id} counts {_miscount_text([voter], ())}"
-    count = tally_text(votes(candidate).arrived.groups)
-    return f"{voter}'s {'pre-vote' if is_pre_vote else 'vote'} reaches {candidate.id}: {count}"
+    return f"{candidate.id} counts {_miscount_text((), [voter])}"
 
 
 def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Narration:

@@ -28,13 +28,6 @@ _REQUEST_TYPES: dict[type, type[Request]] = {
     RequestVoteReply: RequestVote,
     PreVoteReply: PreVote,
 }
-_FIGURE_2_REASONS = (
-    Reason.STALE_TERM,
-    Reason.ALREADY_VOTED,
-    Reason.LOG_BEHIND,
-    Reason.LOG_GAP,
-    Reason.LOG_CONFLICT,
-)
 # For each reason of a refusal, the names of the rules that can give it.
 _DECIDING_RULES = {
     Reason.ALREADY_VOTED: ("answer_request_vote", "answer_pre_vote"),
@@ -105,10 +98,9 @@ def refusal_at(trace: Trace, position: int) -> Refusal | None:
         server = step.before
         if isinstance(step.message, request_type) and server.reports_log:
             answer = verdict(server, step.message)
-    if not answer or reason not in _FIGURE_2_REASONS:
-        reason = known_reason(view, reason)
-    elif answer.reason is not reason:
-        reason = Reason.UNKNOWN
+    reason = known_reason(view, reason)
+    if reason is Reason.STALE_TERM and answer and answer.reason is not reason:
+        reason = Reason.UNKNOWN  # A custom rule has called a current request stale.
     rule = ProgressRule.ACCEPT_ENTRIES if request_type is AppendEntries else ProgressRule.GRANT_VOTE
     recorded = (step.after if step else server).departures
     departures = {(own.rule, own.peer, own.at_ms): own for own in recorded}

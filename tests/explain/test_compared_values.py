@@ -16,6 +16,7 @@ from raftcore.vocabulary.events import MessageDelivered, MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
 from widgets.play.commands import AskAboutEvent
 from widgets.play.questions import resolve
+from widgets.views.narration.sentences import narrate
 
 
 def numbers_in_answer(cluster: Cluster, reason: Reason) -> set[int]:
@@ -104,3 +105,16 @@ def test_the_answer_about_a_reply_names_the_step_that_applied(has_reasons: bool)
     unknown_count = counts.pop("unknown", 0)
     assert len(counts) == 6
     assert unknown_count < counts.total() / 10
+
+
+def test_a_rule_that_calls_a_current_request_stale_is_not_believed():
+    def answer(me: NodeState, request: Any) -> RequestVoteReply:
+        return RequestVoteReply(me.current_term, me.id, False, Reason.STALE_TERM)
+
+    cluster = Cluster(3, rules=Rules(answer_request_vote=answer), checks=False)
+    cluster.time_out("S1")
+    cluster.run_for(50)
+    reasons = [getattr(event, "reason", None) for event in cluster.trace]
+    position = reasons.index(Reason.STALE_TERM)
+    assert "although" in why_refused_at(cluster.trace, position)
+    assert "already in term" not in narrate(cluster.trace, position + 1).text

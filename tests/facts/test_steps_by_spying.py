@@ -143,10 +143,12 @@ def test_a_reply_leads_to_its_request_and_to_the_state_that_decided(spy: Spy, ki
             step = step_behind(cluster.trace, position)
             counts[step is not None] += 1
             if step:
-                state = step.before.current_term, step.before.voted_for, step.before.log.end
+                term, vote, log_end = spy.states[id(event.message)]
                 assert spy.is_cause(step.cause, event.message), (cluster, position)
-                assert state == spy.states[id(event.message)], (cluster, position)
-    assert counts[False] < counts[True] / 10
+                assert (step.before.current_term, step.before.log.end) == (term, log_end)
+                # No event shows that a wrong rule has cleared a vote within its term.
+                assert step.before.voted_for == vote or (kind, vote) == ("wrong rules", None)
+    assert counts[False] < counts[True] * UNKNOWN_PER_KNOWN[kind] / 10
 
 
 def refuse_without_reason(me: Any, request: Any) -> RequestVoteReply:

@@ -88,14 +88,12 @@ class Votes(Struct, frozen=True):
     Attributes:
         arrived: The votes that have reached it, with its own. These make the majority.
         cast: The votes that were sent, with its own, even if they are on their way or were lost.
-        counted: The votes that the candidate itself has counted.
         refused: The voters that have refused, and why, even if their replies have not arrived.
         arrived_refusals: Those of the refusals that have reached it.
     """
 
     arrived: Tally
     cast: Tally
-    counted: Tally
     refused: Mapping[ServerId, Reason]
     arrived_refusals: Mapping[ServerId, Reason]
 
@@ -124,17 +122,14 @@ def arrived_votes(candidate: ServerView) -> Tally:
 def votes(candidate: ServerView) -> Votes:
     """The votes or pre-votes that a server is asking for. For a winner, see `arrived_votes`."""
     if seeks_pre_votes(candidate):
-        counted = candidate.pre_votes
         arrived = {candidate.id, *(name for name, is_yes in candidate.replies.items() if is_yes)}
     else:
-        counted = candidate.votes
         arrived = set(arrived_votes(candidate).counted_voters)
     cast = arrived.union(candidate.cast)
     refused = {name: reason for name, reason in candidate.denied.items() if name not in cast}
     return Votes(
         arrived=tally(candidate.configuration, arrived),
         cast=tally(candidate.configuration, cast),
-        counted=tally(candidate.configuration, counted),
         refused=refused,
         arrived_refusals={name: refused[name] for name in refused if name in candidate.replies},
     )

@@ -64,6 +64,13 @@ def has_votes_so_far(scene: Scene, name: str, said: Shares) -> None:
     need(candidate.shares(votes) == said, f"arrived: {listed(votes)}")
 
 
+@claim("<S>(?: leads [^.]*\\. It also)? counts <SS>, which refused")
+def counts_refusals(scene: Scene, name: str, voters: set[str]) -> None:
+    replies = scene.account.flights(None, name, RequestVoteReply | PreVoteReply)
+    arrived = [it for it in replies if it.delivered <= scene.end]
+    need_all(voters, [it.source for it in arrived if not it.message.vote_granted], "refused")
+
+
 @claim("<S> has stored its vote, and sends it to <S>")
 def sends_its_vote(scene: Scene, voter: str, candidate: str) -> None:
     need(scene.events(ev.Synced, voter), "it does not sync")
@@ -197,6 +204,13 @@ def refuses_a_vote(scene: Scene, voter: str, pre_vote: str | None, candidate: st
     replies = scene.replies(voter, candidate, PreVoteReply if pre_vote else RequestVoteReply)
     is_refused = replies is None or any(not it.message.vote_granted for it in replies)
     need(is_refused, "it sends no refusal")
+
+
+@claim("<S> refuses [^.:]*?<S>[^.:]*(?:: it does not report why|, and its rule gives no reason)")
+def gives_no_reason(scene: Scene, name: str, asker: str) -> None:
+    replies = scene.replies(name, asker, RequestVoteReply | PreVoteReply | AppendEntriesReply)
+    reasons = {flight.message.reason for flight in replies or ()}
+    need(replies is None or reasons & {None, "unknown"}, f"it reports {set(map(str, reasons))}")
 
 
 @claim("<S> refuses <S>'s AppendEntries")

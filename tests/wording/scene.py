@@ -79,14 +79,17 @@ class Scene:
 
         Returns None if the server stops, or the run ends, before they can leave.
         """
+        account = self.account
+        flights = [it for it in account.flights(source, target, kind) if it.sent > self.begin]
         last = self.end
-        while (server := self.account.servers[last][source]).is_syncing or server.paused:
-            if not server.up or last + 1 == len(self.account.servers):
+        while (server := account.servers[last][source]).is_syncing or server.paused:
+            if not server.up or last + 1 == len(account.servers):
                 return None
             last += 1
-        _, last = self.account.moment(last)
-        flights = self.account.flights(source, target, kind)
-        return [flight for flight in flights if self.begin < flight.sent <= last]
+        # A rule may write something that no event shows, such as that it takes back its vote.
+        if not any(flight.sent <= account.moment(last)[1] for flight in flights):
+            last = next((at for at, _ in account.events(ev.Synced, source) if at > last), last)
+        return [flight for flight in flights if flight.sent <= account.moment(last)[1]]
 
     def vote_requests(self, candidate: str, voter: str) -> list[Any]:
         return [flight.message for flight in self.handled(candidate, voter, RequestVote | PreVote)]

@@ -144,20 +144,32 @@ def resume(story: Telling, servers: set[str]) -> None:
     story.tell_events(ev.Resumed, servers)
 
 
+def _action_spans(account: Account) -> list[tuple[Any, int, int]]:
+    """Each action, with the positions just after it and after all that it does at once."""
+    actions = account.events(ev.Acted)
+    next_positions = [at for at, _ in actions[1:]] + [len(account.times)]
+    return [
+        (event.action, at, min(next_at - 1, account.moment(at)[1]))
+        for (at, event), next_at in zip(actions, next_positions, strict=False)
+    ]
+
+
 def _link_changes(story: Telling, fits: Callable[[Scene], bool]) -> list[int]:
-    """The positions of the actions after which the links fit."""
+    """The positions after the actions that change links so that they fit."""
     account = story.account
-    actions = [at for at, _ in account.events(ev.Acted)]
-    positions = []
-    for at, next_at in zip(actions, [*actions[1:], inf], strict=True):
-        end = min(next_at - 1, account.moment(at)[1])
-        if account.links[end] is not account.links[at] and fits(Scene(account, end, end)):
-            positions.append(at)
-    return positions
+    return [
+        end
+        for _, at, end in _action_spans(account)
+        if account.links[end] is not account.links[at] and fits(Scene(account, end, end))
+    ]
 
 
-def _actions(story: Telling, *kinds: str) -> list[int]:
-    return [at for at, it in story.account.events(ev.Acted) if type(it.action).__name__ in kinds]
+def _actions(story: Telling, kind: str, name: str | None = None) -> list[int]:
+    return [
+        end
+        for action, _, end in _action_spans(story.account)
+        if type(action).__name__ == kind and name in (None, getattr(action, "server", None))
+    ]
 
 
 @claim("[Aa]ll links work again")
@@ -170,10 +182,8 @@ def heal(story: Telling) -> None:
 
 @claim("<S>(?: \\(which is down\\))? is cut off from all other servers")
 def isolate(story: Telling, name: str) -> None:
-    acted = story.account.events(ev.Acted)
-    actions = [at for at, it in acted if getattr(it.action, "server", None) == name]
-    isolations = set(actions) & set(_actions(story, "Isolate"))
-    story.tell({f"{name} is cut off": [*isolations, *_cuts_off(story, {name})]})
+    positions = _actions(story, "Isolate", name) + _cuts_off(story, {name})
+    story.tell({f"{name} is cut off": positions})
 
 
 @claim("cuts off ((?:S\\d+(?: \\(which is down\\))?(?:, | and )?)+)")
@@ -519,20 +529,27 @@ def were_committed(story: Telling, what: str) -> None:
 def _tell_misses(
     story: Telling, servers: set[str], what: str, has_fault: Callable[[str, int], bool]
 ) -> None:
-    """Tell that messages with these entries are lost. The fault must be one of that time."""
-    story.entries(what)
-    _, now = story.account.moment(story.now)
+    """Tell that a fault of that time keeps the entries from these servers."""
+    account = story.account
+    span = story.entries(what)
     parts = {}
     for name in servers:
-        flights = story.account.flights(None, name, AppendEntries | InstallSnapshot)
-        lost = [it for it in flights if it.delivered == inf]
-        ends = [int(at) for it in lost for at in (it.sent, it.dropped) if at < inf]
-        # The run may end before the message is sent.
-        ends = [at for at in (*ends, len(story.account.times) - 1) if has_fault(name, at)]
-        need(ends, f"no such message to {name} is lost for that reason")
-        parts[f"{name} has that fault"] = ends + [
-            at for at in (now, story.end) if has_fault(name, at)
+        flights = account.flights(None, name, AppendEntries)
+        lost = [int(at) for it in flights if it.dropped < inf for at in (it.sent, it.dropped)]
+        times = [*lost, *range(story.now, story.end + 1)]
+        parts[f"{name} has that fault"] = [at for at in times if has_fault(name, at)]
+        attempts = [
+            flight
+            for flight in flights
+            if flight.source == story.subject
+            and carried(flight.message).keys() & span
+            and flight.message.term == account.servers[story.end][story.subject].term
         ]
+        # The leader sends an entry after its sync, so that may be a little later than the passage.
+        sent_ms = account.times[attempts[0].sent] if attempts else inf
+        if sent_ms <= account.times[story.end] + account.configs[story.end].sync_ms:
+            arrives = all(it.delivered < inf for it in attempts)
+            need(not arrives, f"every message with them reaches {name}")
     story.tell(parts, is_remark=True)
 
 

@@ -184,14 +184,16 @@ def test_each_match_index_and_next_index_is_that_of_the_recording(name: str):
     for departure in departures[:10]:
         progress = cluster.trace.view_after(departure.position).servers[departure.server].progress
         situation = departure.text.split("The changed rule")[0]
-        if "nextIndex" in situation:
+        if "with nextIndex" in situation:
             follower = progress[re.findall(r"for (S\d)", situation)[0]]
             recorded_indexes = follower.next_index, follower.match_index
             assert numbers_in(situation, "nextIndex", "matchIndex") == recorded_indexes
         else:
-            groups = re.findall(r"(\d+) for (\D+(?:\d(?:, | and )S)*\d)", situation)
-            indexes = {peer: int(index) for index, peers in groups for peer in names_in(peers)}
-            assert indexes == {peer: progress[peer].match_index for peer in progress}
+            parts = situation.split("Its nextIndex")
+            for part, field in zip(parts, ("match_index", "next_index"), strict=True):
+                groups = re.findall(r"(\d+) for (\D+(?:\d(?:, | and )S)*\d)", part)
+                indexes = {peer: int(index) for index, peers in groups for peer in names_in(peers)}
+                assert indexes == {peer: getattr(progress[peer], field) for peer in progress}
 
 
 def names_in(text: str) -> list[str]:

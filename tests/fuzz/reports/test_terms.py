@@ -352,6 +352,13 @@ def test_entries_that_raft_would_refuse_are_pointed_out():
         ("6", "also appends … which the message does not have"),
         ("9", "not a majority … more than once"),
         ("10", "late one from term"),
+        ("16", "late snapshot from S1 makes S3 delete entry 6, although it was committed"),
+        (
+            "19",
+            "Term 3: S1 wins … lacks the committed entry 4 … S3 wins with the vote of S2 (2 of 3",
+        ),
+        ("21", "S2 wins with the vote of S1 (2 of 3 old and 0 of 3 new voters) … not a majority"),
+        ("27b", "SET x 2 has succeeded. The old leader S1 tells C3 that x is 1"),
     ],
 )
 def test_the_story_of_a_planted_bug_names_its_cause(number: str, facts: str):

@@ -14,10 +14,12 @@ from raftcore.facts.tallies import Tally
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, Index, ServerId, Term
 from raftcore.vocabulary.events import Completed, Halted
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry
 from raftcore.vocabulary.reasons import Reason
 
 Names: TypeAlias = Sequence[ServerId]
+CausingMessage: TypeAlias = AppendEntries | AppendEntriesReply | InstallSnapshot
 Standing: TypeAlias = Literal["leads", "superseded", "stepped down", "down"]
 
 
@@ -104,7 +106,7 @@ class Cause(Struct):
     """
 
     source: ServerId
-    message: AppendEntries | AppendEntriesReply
+    message: CausingMessage
     is_late: bool
     is_stale: bool
     predates_crash: bool
@@ -208,6 +210,8 @@ class Answered(Struct):
     answer: Completed
     server: ServerId | None
     sent_before: Literal["its crash", "the partition"] | None
+    is_superseded: bool = False
+    """Whether the server still leads, although a later term has been won."""
 
 
 class Note(Struct):

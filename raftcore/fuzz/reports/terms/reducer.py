@@ -5,19 +5,19 @@ Between two of them, all candidacies are one stretch, and so is what a leader ap
 commits. A stretch is told in that order, so it ends before a step that would be out of place in it.
 """
 
-from collections import Counter, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Mapping, Sequence
 from math import inf
 
 from raftcore.facts import outcomes
-from raftcore.facts.logs import has_entry, has_same_entry
+from raftcore.facts.logs import has_entry, has_same_entry, identity
 from raftcore.facts.steps import Step, step_at, step_behind
 from raftcore.facts.tallies import commits_as_raft, tally
 from raftcore.facts.verdicts import verdict
 from raftcore.fuzz.reports.story import action_texts
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.elections import Elections, refusers_of
-from raftcore.fuzz.reports.terms.replication import Obstacles, Replication
+from raftcore.fuzz.reports.terms.replication import Losses, Obstacles, Replication
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
@@ -85,14 +85,15 @@ class _Reducer:
             for position, event in enumerate(trace[:end])
             if type(event) is ev.EntriesAppended
         }
-        self._delivered_ids = {event.id for event in trace if type(event) is ev.MessageDelivered}
+        self._losses = Losses(trace)
         self._replications: dict[tuple[ServerId, Term], Replication] = {}
         self._candidacies: dict[int, facts.Candidacy] = {}
         self._last_refusal = 0
         """The position of the latest vote that was refused in a lost election."""
         self._told_obstacles: Obstacles = set()
         self._told_message_id = 0
-        self._committed: dict[Index, Entry] = {}
+        self._committed: dict[Index, list[Entry]] = defaultdict(list)
+        """The entries that were committed at each index. Only a departure makes them several."""
         self._last_commit: tuple[Term, Index] = (0, 0)
         self._first_entries: dict[tuple[ClientId, int], tuple[Index, Term]] = {}
         self._originals: dict[int, int] = {}
@@ -150,7 +151,7 @@ class _Reducer:
         """State what the leaders and candidates have done since the last single fact."""
         stretches = []
         for replication in self._replications.values():
-            stated = list(replication.reduce(self._view, self._told_obstacles, self._delivered_ids))
+            stated = list(replication.reduce(self._view, self._told_obstacles, self._losses))
             if stated:
                 stretches.append(facts.Stretch(replication.start, replication.end, stated))
         if self._candidacies:
@@ -203,7 +204,7 @@ class _Reducer:
             win = self._elections.wins[self.position]
             term, index = self._last_commit
             log = self._view.servers[event.server].log
-            if 0 < term < event.term and not has_entry(log, index, self._committed[index].term):
+            if 0 < term < event.term and not has_entry(log, index, self._committed[index][-1].term):
                 win.lacked_index = index
             self._withdraw_start_of_win(event.server, event.term)
             self.state(win)
@@ -246,8 +247,11 @@ class _Reducer:
         if name and not self._view.servers[name].alive:
             return facts.Answered(event, name, "its crash")
         sent_position = self._answer_positions.get((name, event.client), self.position)
-        predates_cut = sent_position < self._cut_positions.get(name, 0)
-        return facts.Answered(event, name, "the partition" if predates_cut else None)
+        if sent_position < self._cut_positions.get(name, 0):
+            return facts.Answered(event, name, "the partition")
+        terms = [leader.current_term for leader in self._view.leaders if leader.id == name]
+        is_superseded = any(term < self._view.last_elected_term for term in terms)
+        return facts.Answered(event, name, None, is_superseded)
 
     def _note_failure(
         self, source: Address, target: Address, message: object, reason: Reason
@@ -258,7 +262,7 @@ class _Reducer:
 
     def _tell_cause(self, step: Step) -> facts.Cause | None:
         delivery = step.delivery
-        if not delivery or not isinstance(delivery.message, AppendEntries | AppendEntriesReply):
+        if not delivery or not isinstance(delivery.message, facts.CausingMessage):
             return None
         is_told = delivery.id == self._told_message_id
         self._told_message_id = delivery.id
@@ -355,7 +359,7 @@ class _Reducer:
 
     def _note_deletion(self, server: ServerView, deletion: outcomes.Deleted) -> None:
         indexes = deletion.indexes
-        lost = [index for index in indexes if self._committed.get(index) == server.log[index]]
+        lost = [index for index in indexes if self._was_committed(index, server.log[index])]
         delivery = deletion.step.delivery
         if not delivery or not deletion.is_conflict:
             cause = self._tell_cause(deletion.step)
@@ -378,14 +382,15 @@ class _Reducer:
         """State a commit if it is news: no server has committed these entries before."""
         first_index = max(server.commit_index, server.log.base_index) + 1
         entries = enumerate(server.log.window(first_index, event.index), first_index)
-        news = {index: entry for index, entry in entries if self._committed.get(index) != entry}
+        news = {index: entry for index, entry in entries if not self._was_committed(index, entry)}
         outcome = outcomes.commit_at(self._trace, self.position) if news else None
         if not outcome:
             return
         commit = self._judge_commit(server, outcome, range(min(news), outcome.indexes.stop))
-        if rivals := news.keys() & self._committed.keys():
-            commit.replaced = min(rivals), news[min(rivals)], self._committed[min(rivals)]
-        self._committed.update(news)
+        for index, entry in news.items():
+            if self._committed[index] and not commit.replaced:
+                commit.replaced = index, entry, self._committed[index][-1]
+            self._committed[index].append(entry)
         self._last_commit = server.current_term, max(news)
         lacks_majority = commit.confirmations and not commit.confirmations.is_met
         has_flaw = commit.replaced or commit.only_holders or commit.earlier_term or commit.lackers
@@ -395,6 +400,9 @@ class _Reducer:
         else:
             self._end_repairs()
             self._replication_of(server.id, server.current_term).add_commit(commit)
+
+    def _was_committed(self, index: Index, entry: Entry) -> bool:
+        return identity(entry) in map(identity, self._committed[index])
 
     def _judge_commit(
         self, server: ServerView, outcome: outcomes.Committed, indexes: range

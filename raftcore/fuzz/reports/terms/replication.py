@@ -1,18 +1,44 @@
 """The facts of what one leader appends, copies and commits while nothing else happens."""
 
+from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.facts.logs import has_entry
 from raftcore.fuzz.reports.terms import facts
+from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
+from raftcore.vocabulary.events import MessageDelivered, MessageSent
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, Entry
 from raftcore.vocabulary.reasons import Reason
 
 Obstacles = set[tuple[ServerId, ServerId, Reason]]
 """Each is a leader, a follower, and the reason why entries don't get from one to the other."""
+
+
+class Losses:
+    """Which of the leaders' requests never arrive."""
+
+    def __init__(self, trace: Trace) -> None:
+        delivered_ids = {event.id for event in trace if type(event) is MessageDelivered}
+        self._requests: dict[tuple[ServerId, Term, ServerId], list[tuple[int, bool]]] = defaultdict(
+            list
+        )
+        for position, event in enumerate(trace):
+            if type(event) is MessageSent and isinstance(
+                event.message, AppendEntries | InstallSnapshot
+            ):
+                key = event.source, event.message.term, event.target
+                self._requests[key].append((position, event.id not in delivered_ids))
+
+    def is_next_lost(self, leader: ServerId, term: Term, follower: ServerId, position: int) -> bool:
+        """Whether the leader sends the follower a request after this position, and that is lost."""
+        requests = self._requests[leader, term, follower]
+        place = bisect_left(requests, (position, False))
+        return place < len(requests) and requests[place][1]
 
 
 class Replication:
@@ -46,8 +72,9 @@ class Replication:
     def add_failure(self, follower: ServerId, request: AppendEntries, reason: Reason) -> None:
         if follower not in self.failures or self.failures[follower][0] is not reason:
             self.failures[follower] = reason, set()
-        self.failures[follower][1].update(_indexes_of(request))
-        self.offer(request.prev_log_index + 1, request.entries)
+        first_index = request.prev_log_index + 1
+        self.failures[follower][1].update(range(first_index, first_index + len(request.entries)))
+        self.offer(first_index, request.entries)
 
     def add_commit(self, commit: facts.Committed) -> None:
         """Join a commit to the earlier ones, and keep only what is true of them all."""
@@ -59,13 +86,8 @@ class Replication:
                 commit.down = ()
         self.commit = commit
 
-    def reduce(
-        self, view: ClusterView, told: Obstacles, delivered_ids: Container[int]
-    ) -> Iterator[facts.Fact]:
-        """The facts of the stretch, which ends in `view`. Adds its obstacles to those `told`.
-
-        `delivered_ids` are those of all messages that arrive, even after the stretch.
-        """
+    def reduce(self, view: ClusterView, told: Obstacles, losses: Losses) -> Iterator[facts.Fact]:
+        """The facts of the stretch, which ends in `view`. Adds its obstacles to those `told`."""
         standing = self._standing(view)
         appended = self.appended
         if self.deleted:  # A follower deletes after the leader appends, and before it copies.
@@ -76,30 +98,20 @@ class Replication:
             yield facts.Overwritten(self.leader, standing, self.deleted, self.lost, stores)
         if appended or self.copied:
             yield facts.Replicated(self.leader, standing, appended, self.repeats, self.copied)
-        yield from self._misses(view, told, delivered_ids)
+        yield from self._misses(view, told, losses)
         if self.commit:
             yield self.commit
 
-    def _misses(
-        self, view: ClusterView, told: Obstacles, delivered_ids: Container[int]
-    ) -> Iterator[facts.Missed]:
+    def _misses(self, view: ClusterView, told: Obstacles, losses: Losses) -> Iterator[facts.Missed]:
         missing_indexes = {}
         names_by_reason = defaultdict(list)
         for name, server in view.servers.items():
-            reason, indexes = self._obstacle(view, server)
+            reason, indexes = self._obstacle(view, server, losses)
             if not reason or name == self.leader or (self.leader, name, reason) in told:
                 continue
             missing_indexes[name] = {
                 index for index in indexes if not has_entry(server.log, index, self.offered[index])
             }
-            for sent in view.messages.values():  # A fault may end before a message arrives.
-                request = sent.message
-                if (
-                    sent.target == name
-                    and sent.id in delivered_ids
-                    and isinstance(request, AppendEntries)
-                ):
-                    missing_indexes[name].difference_update(_indexes_of(request))
             if missing_indexes[name] or reason in (Reason.REFUSED, Reason.LOG_GAP):
                 names_by_reason[reason].append(name)
                 told.add((self.leader, name, reason))
@@ -114,15 +126,16 @@ class Replication:
             yield facts.Missed(self.leader, names, reason, lacked, is_partitioned, is_topic)
 
     def _obstacle(
-        self, view: ClusterView, server: ServerView
+        self, view: ClusterView, server: ServerView, losses: Losses
     ) -> tuple[Reason | None, Iterable[Index]]:
         """What keeps entries from this server, and their indexes."""
-        if not server.alive:
-            return Reason.SERVER_DOWN, self.offered
-        if (self.leader, server.id) in view.cut_ms:
-            return Reason.LINK_CUT, self.offered
+        # A fault may end before it has cost a message, or may have ended since it cost one.
+        if losses.is_next_lost(self.leader, self.term, server.id, self.start):
+            if not server.alive:
+                return Reason.SERVER_DOWN, self.offered
+            if (self.leader, server.id) in view.cut_ms:
+                return Reason.LINK_CUT, self.offered
         reason, indexes = self.failures.get(server.id, (None, ()))
-        # A fault lasts for a whole stretch, so this message was sent before its fault ended.
         return Reason.LOST if reason in (Reason.SERVER_DOWN, Reason.LINK_CUT) else reason, indexes
 
     def _standing(self, view: ClusterView) -> facts.Standing:
@@ -132,7 +145,3 @@ class Replication:
         if server.role is not LEADER or server.current_term != self.term:
             return "stepped down"
         return "superseded" if self.term < view.last_elected_term else "leads"
-
-
-def _indexes_of(request: AppendEntries) -> range:
-    return range(request.prev_log_index + 1, request.prev_log_index + len(request.entries) + 1)

@@ -6,12 +6,10 @@ from itertools import chain
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.chapter import Chapter, Passage, as_sentence, describe_logs
 from raftcore.fuzz.reports.terms.reducer import reduce_trace
-from raftcore.fuzz.reports.terms.wording import word
+from raftcore.fuzz.reports.terms.wording import FEW_COMMANDS, word
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Heal, Partition, Restart, Resume
-
-FEW_COMMANDS = 8
 
 
 def tell_terms(
@@ -65,7 +63,7 @@ def _passage(at_ms: float, clauses: list[str], fact: facts.Fact) -> Passage:
     match fact:
         case facts.Won():
             return Passage(at_ms, text, "win")
-        case facts.Answered():
+        case facts.Answered(is_superseded=False):
             return Passage(at_ms, text, "answer")
         case facts.Rebooted() | facts.Acted(action=Heal() | Partition() | Restart() | Resume()):
             return Passage(at_ms, text, "repair")

@@ -18,9 +18,12 @@ from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Entry
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientRequest, Entry
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import entries_text, join_with_and
+
+FEW_COMMANDS = 8
+"""More commands than this are not named."""
 
 SENDERS: dict[facts.Standing, str] = {
     "leads": "{}",
@@ -69,7 +72,7 @@ def word(fact: facts.Fact, size: int, has_details: bool) -> str:
         case facts.Lost():
             text = _lost(fact)
         case facts.Won():
-            text = _won(fact)
+            text = _won(fact, size)
         case facts.SteppedDown():
             step_down = fact.outcome
             template = STEP_DOWNS["election" if fact.tells_election else step_down.reason]
@@ -78,6 +81,8 @@ def word(fact: facts.Fact, size: int, has_details: bool) -> str:
         case facts.Answered(server=name, answer=answer):
             moment = f", in a reply sent before {fact.sent_before}," if fact.sent_before else ""
             opening = f"{name} tells {answer.client}" if name else f"{answer.client} is told"
+            if fact.is_superseded:
+                opening = f"the old leader {opening}"
             text = f"{opening}{moment} that {describe_answer(answer)}"
         case _:
             text = _log_fact(fact, size, has_details)
@@ -145,7 +150,7 @@ def _lost(fact: facts.Lost) -> str:
     return f"{text}. None gets more than {most_votes} votes"
 
 
-def _won(win: facts.Won) -> str:
+def _won(win: facts.Won, size: int) -> str:
     outcome = win.outcome
     text = f"Term {outcome.term}: {outcome.server} wins"
     if not outcome.votes:
@@ -154,6 +159,8 @@ def _won(win: facts.Won) -> str:
         text += f" with the {'vote' if len(voters) == 1 else 'votes'} of {join_with_and(voters)}"
     else:
         text += " with its own vote"
+    if [len(group.voters) for group in outcome.votes.groups] != [size]:
+        text += f" ({_share(outcome.votes)})"
     if flaws := list(_flaws_of_win(win)):
         text += f", although {join_with_and(flaws)}"
     if miscounts := [_miscounted_vote(win, name) for name in outcome.refusers + outcome.nonvoters]:
@@ -193,10 +200,11 @@ def _replicated(fact: facts.Replicated, size: int, has_details: bool) -> str:
     actions = []
     if fact.appended:
         actions.append(f"appends {_range(fact.appended)}")
+        names_all = has_details and len(fact.appended) <= FEW_COMMANDS
         commands = [
             _command(entry, fact.repeats.get(index))
             for index, entry in fact.appended.items()
-            if has_details or isinstance(entry.command, Configuration)
+            if names_all or isinstance(entry.command, Configuration)
         ]
         if commands:
             opening = "" if len(commands) == len(fact.appended) else "among them a "
@@ -294,11 +302,9 @@ def _commit_clause(commit: facts.Committed) -> str:
     return _with_cause(cause if is_notable else None, name, "commit", commit.indexes)
 
 
-def _share(confirmations: Tally) -> str:
-    """How many voters are behind a commit, such as "3 of 5"; twice for a joint configuration."""
-    shares = [
-        f"{len(group.counted_voters)} of {len(group.voters)}" for group in confirmations.groups
-    ]
+def _share(tally: Tally) -> str:
+    """How many voters are counted, such as "3 of 5"; twice for a joint configuration."""
+    shares = [f"{len(group.counted_voters)} of {len(group.voters)}" for group in tally.groups]
     return f"{' old and '.join(shares)} new voters" if len(shares) > 1 else f"{shares[0]} servers"
 
 
@@ -347,7 +353,7 @@ def _with_cause(cause: facts.Cause | None, name: str, verb: str, indexes: Iterab
 def _message(cause: facts.Cause) -> str:
     if cause.is_told:
         return "the same message"
-    kind = "reply"
+    kind = "reply" if isinstance(cause.message, AppendEntriesReply) else "snapshot"
     if isinstance(cause.message, AppendEntries):
         kind = "AppendEntries" if cause.message.entries else "heartbeat"
     if cause.is_late:

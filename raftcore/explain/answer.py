@@ -30,6 +30,7 @@ from raftcore.explain.diagnosis import (
 from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait, distinct, link_problem_of
 from raftcore.explain.remedies import delay_advice, remedy_text
 from raftcore.explain.short_timers import SHORT_TIMERS_TEXT
+from raftcore.facts.reach import is_cut
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.connection import LinkProblem
@@ -195,7 +196,7 @@ def _clauses(view: ClusterView, obstacles: Iterable[Obstacle]) -> list[str]:
 def _link_clauses(view: ClusterView, links: list[Obstacle]) -> list[str]:
     ends = sorted_naturally({end for link in links for end in (link.address, link.peer)})
     groups = groups_between(ends, links)
-    cuts = [link for link in links if is_cut_both_ways(view, link)]
+    cuts = [link for link in links if is_cut(view, link.address, link.peer)]
     if len(groups) == len(ends) > 2 and cuts == links:
         return [f"{names_text(ends)} are cut off from each other"]
     if len(groups) > 2:
@@ -223,10 +224,6 @@ def _cuts_text(cuts: Sequence[Obstacle]) -> str:
     return clauses_by_server(predicates, predicates.__getitem__)
 
 
-def is_cut_both_ways(view: ClusterView, link: Obstacle) -> bool:
-    return (link.address, link.peer) in view.cut_ms and (link.peer, link.address) in view.cut_ms
-
-
 def _predicate(view: ClusterView, obstacle: Obstacle) -> str:
     """The obstacle of a server or a client, as a phrase to follow its name."""
     if obstacle.kind is Kind.STOPPED:
@@ -244,7 +241,7 @@ def _predicate(view: ClusterView, obstacle: Obstacle) -> str:
 def _link_predicate(view: ClusterView, obstacle: Obstacle) -> str:
     name = obstacle.address
     peer = obstacle.peer
-    if is_cut_both_ways(view, obstacle):
+    if is_cut(view, obstacle.address, obstacle.peer):
         return f"is cut off from {peer}"
     config = view.config
     links = [view.links.get(ends, config.healthy_link) for ends in ((name, peer), (peer, name))]

@@ -198,11 +198,13 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
     assert (it.role, it.current_term, it.alive) == (Role.LEADER, term, True)
     if found := re.search(r"but can't commit(?: in time)?: ([^.]*)", text):
         blamed = re.findall(r"S\d+", found[1].replace(f"cut off from {name}", "cut off"))
+        able = set(answering)
         if "later term" in found[1]:
-            assert all(view.servers[peer].current_term > term for peer in blamed)
-        else:
-            assert set(blamed).isdisjoint(answering)
-            assert it.configuration.is_joint or {*blamed, *answering} == set(others)
+            later = {peer for peer in answering if view.servers[peer].current_term > term}
+            assert later.intersection(blamed)
+            able -= later
+        assert able.isdisjoint(blamed)
+        assert it.configuration.is_joint or {*blamed, *able} == set(others)
         if "not timed out yet" in found[1]:
             assert all(view.servers[peer].leader == name for peer in blamed)
     if "is announcing itself" in text:

@@ -16,14 +16,12 @@ from msgspec.structs import replace
 from raftcore._support.reprs import summary
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import run_until_view
-from raftcore.staging import RECIPE_SEED, led_by_s1, lose_answer
-from raftcore.trace.view import ClusterView
+from raftcore.staging import RECIPE_SEED, entries_in_flight, led_by_s1, lose_answer
 from raftcore.vocabulary.actions import SetLink
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
-from raftcore.vocabulary.messages import AppendEntries
 
 BEFORE_TIMEOUT_MS = 20.0
 """How long before an election timeout a recipe pauses, so that the viewer sees it coming."""
@@ -219,21 +217,12 @@ def late_entries() -> Cluster:
     cluster.submit("SET x 1", client="C1")
     run_until_view(cluster, entries_in_flight)
     for message in entries_in_flight(cluster.view):
-        cluster.delay_message(message, 600)
+        cluster.delay_message(message.id, 600)
     cluster.isolate("S1")
     cluster.run_until(lambda cluster: cluster.leader not in ("S1", None))
     cluster.client("C2").set("x", 2)
     cluster.heal()
     return cluster
-
-
-def entries_in_flight(view: ClusterView) -> list[int]:
-    """The ids of the AppendEntries in flight that carry entries."""
-    return [
-        message_id
-        for message_id, sent in view.messages.items()
-        if isinstance(sent.message, AppendEntries) and sent.message.entries
-    ]
 
 
 # ---- replication

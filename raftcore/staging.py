@@ -13,11 +13,14 @@ from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import DEFAULTS, Cluster
 from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus.rule_table import Rules
+from raftcore.trace.view import ClusterView
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.initial_logs import AnyLogs, count_servers
+from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.validation import as_ordered_list
 
@@ -186,13 +189,19 @@ def settle(cluster: Cluster) -> None:
     cluster.run_for(250)
 
 
+def entries_in_flight(view: ClusterView) -> list[MessageSent]:
+    """The AppendEntries in flight that carry entries, unlike heartbeats."""
+    return [
+        sent
+        for sent in view.messages.values()
+        if isinstance(sent.message, AppendEntries) and sent.message.entries
+    ]
+
+
 def lose_answer(cluster: Cluster) -> None:
     """Drop the next message to C1."""
     run_until_view(
         cluster, lambda view: any(sent.target == "C1" for sent in view.messages.values())
     )
-    cluster.drop_message(
-        next(
-            message_id for message_id, sent in cluster.view.messages.items() if sent.target == "C1"
-        )
-    )
+    answer = next(sent for sent in cluster.view.messages.values() if sent.target == "C1")
+    cluster.drop_message(answer.id)

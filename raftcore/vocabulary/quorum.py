@@ -3,7 +3,7 @@
 A joint configuration has two groups of voters, and a quorum needs a majority in each of them (§6).
 """
 
-from collections.abc import Collection, Container, Mapping
+from collections.abc import Collection, Container, Mapping, Sequence
 from math import inf
 
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
@@ -86,6 +86,12 @@ def quorum_index(configuration: Configuration, reached: Mapping[ServerId, Index]
         majority_index(configuration.next_voters, reached),
     )
     return 0 if index == inf else int(index)
+
+
+def recency(terms: Sequence[Term]) -> tuple[Term, Index]:
+    """The last term and index of a log. The greater result is the more up-to-date log (§5.4.1)."""
+    last_term = terms[-1] if terms else 0
+    return last_term, len(terms)
 
 
 def possible_voters(

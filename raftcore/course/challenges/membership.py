@@ -8,6 +8,7 @@ model solutions, and `par` is the number of actions that they need.
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import owns_clock, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
+from raftcore.course.challenges.judges import until_it_lasts
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -39,19 +40,13 @@ def with_new_servers(seed: int) -> Cluster:
 
 
 def judge_halfway(start: ClusterView) -> Judge:
-    joint_since_ms = None
-    while True:
-        if joint_since_ms is None:
-            status = "No change is under way"
-        else:
-            status = "The joint configuration holds. Let a second pass"
-        _, view = yield status
-        if not view.configuration.is_joint:
-            joint_since_ms = None
-        elif joint_since_ms is None:
-            joint_since_ms = view.at_ms
-        elif view.at_ms >= joint_since_ms + 1_000:
-            return "The change has been stuck in the joint configuration for a second"
+    yield from until_it_lasts(
+        lambda view: view.configuration.is_joint,
+        1_000,
+        before="No change is under way",
+        during="The joint configuration holds. Let a second pass",
+    )
+    return "The change has been stuck in the joint configuration for a second"
 
 
 @owns_clock

@@ -10,6 +10,7 @@ from itertools import combinations
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
+from raftcore.course.challenges.judges import until_it_lasts
 from raftcore.facts.reach import is_cut
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
@@ -22,19 +23,13 @@ from raftcore.vocabulary.events import Completed, Invoked, LinkChanged, RoleChan
 
 
 def judge_no_majority(start: ClusterView) -> Judge:
-    leaderless_since_ms = None
-    while True:
-        if leaderless_since_ms is None:
-            status = "A server leads"
-        else:
-            status = "There is no leader. Let two seconds pass"
-        _, view = yield status
-        if view.leaders:
-            leaderless_since_ms = None
-        elif leaderless_since_ms is None:
-            leaderless_since_ms = view.at_ms
-        elif view.at_ms >= leaderless_since_ms + 2_000:
-            return "All servers are running, and for two seconds none of them could lead"
+    yield from until_it_lasts(
+        lambda view: not view.leaders,
+        2_000,
+        before="A server leads",
+        during="There is no leader. Let two seconds pass",
+    )
+    return "All servers are running, and for two seconds none of them could lead"
 
 
 @owns_clock

@@ -9,7 +9,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import owns_clock, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import StepViews, removed_entries
-from raftcore.staging import cluster_with_leader
+from raftcore.staging import cluster_with_leader, entries_in_flight
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
     Crash,
@@ -26,7 +26,6 @@ from raftcore.vocabulary.actions import (
 )
 from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.events import AppendRefused, LogTruncated
-from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.reasons import Reason
 
 # ---- entries that are removed
@@ -70,17 +69,9 @@ def judge_missing_entry(start: ClusterView) -> Judge:
 @owns_clock
 def solve_missing_entry(cluster: Cluster) -> None:
     cluster.submit("SET x 1")
-    run_until_view(
-        cluster, lambda view: any(_has_entries(send.message) for send in view.messages.values())
-    )
-    cluster.drop_message(
-        next(number for number, send in cluster.view.messages.items() if _has_entries(send.message))
-    )
+    run_until_view(cluster, entries_in_flight)
+    cluster.drop_message(entries_in_flight(cluster.view)[0].id)
     cluster.run_for(200)
-
-
-def _has_entries(message: object) -> bool:
-    return isinstance(message, AppendEntries) and message.entries != ()
 
 
 REPLICATION = (

@@ -8,6 +8,7 @@ model solutions, and `par` is the number of actions that they need.
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
+from raftcore.course.challenges.judges import until_it_lasts
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -136,22 +137,13 @@ def solve_availability(cluster: Cluster) -> None:
 
 
 def judge_slow_clock(start: ClusterView) -> Judge:
-    since_ms = None
-    while True:
-        if since_ms is None:
-            status = "No more than one leader"
-        else:
-            status = "Two servers are leading. Keep it that way a little longer"
-        _, view = yield status
-        if len(view.leaders) < 2:
-            since_ms = None
-        elif since_ms is None:
-            since_ms = view.at_ms
-        elif view.at_ms >= since_ms + 100:
-            return (
-                f"{' and '.join(sorted(server.id for server in view.leaders))} have "
-                "both led for 100 ms"
-            )
+    view = yield from until_it_lasts(
+        lambda view: len(view.leaders) >= 2,
+        100,
+        before="No more than one leader",
+        during="Two servers are leading. Keep it that way a little longer",
+    )
+    return f"{' and '.join(sorted(server.id for server in view.leaders))} have both led for 100 ms"
 
 
 @owns_clock

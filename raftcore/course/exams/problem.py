@@ -6,7 +6,7 @@ from typing import NamedTuple, TypeAlias
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.basic_types import ServerId, Term
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.initial_logs import count_servers, parse_log
 from raftcore.vocabulary.scalars import int_argument
@@ -102,9 +102,3 @@ def _read_log(name: ServerId, text: object, size: int) -> Log | None:
 
 def begins_with(log: Log, prefix: Log) -> bool:
     return log[: len(prefix)] == prefix
-
-
-def recency(log: Log) -> tuple[Term, Index]:
-    """The log with the greater result is the more up-to-date one (§5.4.1)."""
-    last_term = log[-1] if log else 0
-    return last_term, len(log)

@@ -6,10 +6,10 @@ steps of one term come before those of the next, and the proofs may speak of "be
 
 from msgspec.structs import replace
 
-from raftcore.course.exams.problem import Log, Problem, begins_with, recency
+from raftcore.course.exams.problem import Log, Problem, begins_with
 from raftcore.vocabulary.basic_types import Term
 from raftcore.vocabulary.initial_logs import log_contradiction
-from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.quorum import majority, recency
 from raftcore.vocabulary.wording import join_with_and, log_text
 
 

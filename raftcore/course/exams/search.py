@@ -18,10 +18,10 @@ from typing import NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
-from raftcore.course.exams.problem import LeaderLog, Log, Problem, begins_with, recency
+from raftcore.course.exams.problem import LeaderLog, Log, Problem, begins_with
 from raftcore.course.exams.proofs import why_impossible
 from raftcore.vocabulary.basic_types import ServerId, Term
-from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.quorum import majority, recency
 
 Options: TypeAlias = tuple[frozenset[Log], ...]
 """For each server, by its number, the logs that it could have."""

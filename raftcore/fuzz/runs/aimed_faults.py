@@ -102,9 +102,8 @@ class AimedFaults(SplitBrainNemesis):
             self._write_random_key(self.any_leader())
             self.cluster.run_for(2 * self.round_ms)
         self.cluster.run_for(6 * self.round_ms)
-        # A partition with a single group reconnects all servers. Unlike heal(), it keeps other
-        # faults.
-        self.cluster.partition(self.cluster.server_ids)  # unlike heal(), this keeps other faults
+        # A single group reconnects all servers. Unlike heal(), this keeps other faults.
+        self.cluster.partition(self.cluster.server_ids)
 
     def make_links_unreliable(self, name: ServerId) -> None:
         """Let all links of this server delay messages, and duplicate or reorder them."""

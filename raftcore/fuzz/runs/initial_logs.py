@@ -6,8 +6,8 @@ A seed's run and a student's questions depend on the order of the random draws h
 from random import Random
 from typing import TypeAlias
 
-from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.quorum import majority, possible_voters
+from raftcore.vocabulary.basic_types import ServerId, Term
+from raftcore.vocabulary.quorum import majority, possible_voters, recency
 
 MOST_TERMS = 7
 
@@ -44,7 +44,7 @@ def short_logs(random: Random) -> dict[ServerId, str]:
 
 def electable(logs: Logs) -> list[ServerId]:
     """The servers whose log is at least as up to date as those of a majority (§5.4.1)."""
-    ends = {name: _end(log) for name, log in logs.items()}
+    ends = {name: recency(log) for name, log in logs.items()}
     return [name for name in logs if len(possible_voters(name, ends)) >= majority(len(logs))]
 
 
@@ -63,9 +63,3 @@ def _replicate(random: Random, logs: Logs, leader: ServerId, min_length: int) ->
 
 def _as_text(logs: Logs) -> dict[ServerId, str]:
     return {name: " ".join(map(str, log)) for name, log in logs.items()}
-
-
-def _end(log: list[Term]) -> tuple[Term, Index]:
-    """The last term and index of a log."""
-    last_term = log[-1] if log else 0
-    return last_term, len(log)

@@ -63,10 +63,7 @@ def time_text(time_ms: float) -> str:
 
 def require_leader(*times_ms: float) -> None:
     """Raise UnsuitableRun if all these times are infinite, which means that nobody was elected."""
-    if min(times_ms) == inf:
-        raise UnsuitableRun(
-            f"this question needs a cluster that elects a leader within {LIMIT_MS:,} ms"
-        )
+    require(min(times_ms) != inf, f"a cluster that elects a leader within {LIMIT_MS:,} ms")
 
 
 def range_text(timeout_ms: Range) -> str:
@@ -293,8 +290,7 @@ def more_servers(run: Cluster) -> Answer:
     """More servers always slow down the election, since it needs more votes."""
     size = len(run.server_ids)
     timeout_ms = run.config.election_timeout_ms
-    if size + 4 > SMALL_CLUSTER:
-        raise UnsuitableRun(f"this question needs a cluster of at most {SMALL_CLUSTER - 4} servers")
+    require(size + 4 <= SMALL_CLUSTER, f"a cluster of at most {SMALL_CLUSTER - 4} servers")
     small_ms = typical_ms(size, run.config)
     large_ms = typical_ms(size + 4, run.config)
     require_leader(small_ms, large_ms)

@@ -11,7 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.basic_types import Address, Term
+from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import (
     AnyEvent,
     MessageDelivered,
@@ -23,35 +23,10 @@ from widgets.text.events import event_participants, event_text
 from widgets.text.messages import message_text
 from widgets.views.event_feed.event_feed import hidden_events
 from widgets.views.ring.words import term_of
-
-BEFORE = -1
-"""The position of messages that were sent before the window."""
+from widgets.views.space_time.state import EventPointState, SentMessageState
 
 MAX_MESSAGES = 800
 MAX_EVENT_POINTS = 400
-
-
-class MessageFlight(Struct, frozen=True):
-    """A message's way from its sender, until it is delivered or lost.
-
-    Attributes:
-        sent_at, ended_at: The positions of those events in the trace. `sent_at` may be BEFORE, and
-            `ended_at` is None while the message is in flight.
-        why_lost: "" unless it was dropped.
-        way: The share of the distance that it covered, 1 unless it was dropped.
-    """
-
-    id: int
-    source: Address
-    target: Address
-    sent_ms: float
-    end_ms: float
-    sent_at: int
-    ended_at: int | None
-    why_lost: str
-    way: float
-    term: Term
-    text: str
 
 
 class MessageEnd(NamedTuple):
@@ -62,26 +37,12 @@ class MessageEnd(NamedTuple):
     why_lost: str = ""
 
 
-class EventPoint(Struct, frozen=True):
-    """An event that is not about a message.
-
-    Attributes:
-        position: The event's position in the trace.
-        place: The server or client in whose lane it is drawn.
-    """
-
-    position: int
-    at_ms: float
-    place: Address
-    text: str
-
-
 class Scene(Struct, frozen=True):
     """The contents of a window: lanes from the top, messages, and other events."""
 
     lanes: tuple[Address, ...]
-    flights: tuple[MessageFlight, ...]
-    points: tuple[EventPoint, ...]
+    flights: tuple[SentMessageState, ...]
+    points: tuple[EventPointState, ...]
 
 
 def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: float) -> Scene:
@@ -94,11 +55,13 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
     end = trace.position_at(to_ms)
     view = trace.view_after(start)
     hidden_types = hidden_events(view)
-    # Maps each message's id to the position and the event of its sending.
+    # Maps each message's id to the position and the event of its sending. A message that was sent
+    # before the window has no position.
     in_flight = islice(view.messages.items(), MAX_MESSAGES)
-    sends = {number: (BEFORE, event) for number, event in in_flight}
+    sends: dict[int, tuple[int | None, MessageSent]]
+    sends = {number: (None, event) for number, event in in_flight}
     ends: dict[int, MessageEnd] = {}
-    points: list[EventPoint] = []
+    points: list[EventPointState] = []
     for position, event in enumerate(trace[start:end], start):
         if type(event) is MessageSent:
             if len(sends) >= MAX_MESSAGES:
@@ -119,16 +82,19 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
             # An event is drawn in the lane of its first participant, if it has any.
             places = event_participants(cast("AnyEvent", event))[:1]
             text = event_text(cast("AnyEvent", event), view)
-            points += [EventPoint(position, event.at_ms, place, text) for place in places]
+            points += [
+                EventPointState(position=position, at_ms=event.at_ms, place=place, text=text)
+                for place in places
+            ]
     flights = tuple(
         flight_of(position, event, ends.get(number)) for number, (position, event) in sends.items()
     )
-    addresses = {place for flight in flights for place in (flight.source, flight.target)}
+    addresses = {place for flight in flights for place in (flight["source"], flight["target"])}
     lanes = (*servers, *sorted(addresses.difference(servers)))
-    return Scene(lanes, flights, tuple(point for point in points if point.place in lanes))
+    return Scene(lanes, flights, tuple(point for point in points if point["place"] in lanes))
 
 
-def flight_of(sent_at: int, event: MessageSent, end: MessageEnd | None) -> MessageFlight:
+def flight_of(sent_at: int | None, event: MessageSent, end: MessageEnd | None) -> SentMessageState:
     """The flight of a message. Without an `end`, it lasts until the message is due."""
     if end is None:
         end = MessageEnd(None, event.deliver_at_ms)
@@ -136,7 +102,7 @@ def flight_of(sent_at: int, event: MessageSent, end: MessageEnd | None) -> Messa
     if end.why_lost:
         delay_ms = event.deliver_at_ms - event.at_ms
         way = (end.at_ms - event.at_ms) / (delay_ms or 1.0)
-    return MessageFlight(
+    return SentMessageState(
         id=event.id,
         source=event.source,
         target=event.target,
@@ -144,7 +110,7 @@ def flight_of(sent_at: int, event: MessageSent, end: MessageEnd | None) -> Messa
         end_ms=end.at_ms,
         sent_at=sent_at,
         ended_at=end.position,
-        why_lost=end.why_lost,
+        lost=end.why_lost,
         way=way,
         term=term_of(event.message),
         text=f"{event.source} → {event.target}: {message_text(event.message)}",

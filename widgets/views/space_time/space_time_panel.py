@@ -1,6 +1,7 @@
 """The space-time panel: messages and events around the moment shown, in a lane for each server."""
 
 from itertools import groupby
+from operator import itemgetter
 
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
@@ -8,7 +9,7 @@ from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.text.format import clip
 from widgets.views.base import View
-from widgets.views.space_time.scene import BEFORE, EventPoint, MessageFlight, scene_of
+from widgets.views.space_time.scene import scene_of
 from widgets.views.space_time.state import EventPointState, SentMessageState, SpaceTimeState
 
 MAX_EVENTS = 300
@@ -42,8 +43,8 @@ class SpaceTimePanel(View):
             "to_ms": to_ms,
             "lanes": list(scene.lanes),
             "servers": len(frame.view.servers),
-            "messages": [message_state(flight, frame.view) for flight in scene.flights],
-            "points": point_states(scene.points),
+            "messages": [shown_flight(flight, frame.view) for flight in scene.flights],
+            "points": merged_points(scene.points),
         }
 
 
@@ -60,44 +61,28 @@ def span_for(trace: Trace, now_ms: float) -> float:
     return SPANS_MS[-1]
 
 
-def message_state(flight: MessageFlight, view: ClusterView) -> SentMessageState:
-    """A message's line in the diagram.
+def shown_flight(flight: SentMessageState, view: ClusterView) -> SentMessageState:
+    """A message's line at the moment shown.
 
     The line of a message in flight ends at its expected arrival. The line of a held message ends at
     the moment when it was held, after only part of the `way` to its receiver.
     """
-    end_ms = flight.end_ms
-    way = flight.way
-    if flight.ended_at is None and flight.id in view.messages:
-        end_ms = view.messages[flight.id].deliver_at_ms
-        if flight.id in view.held_ms:
-            delay_ms = end_ms - flight.sent_ms
-            end_ms = view.held_ms[flight.id]
-            way = min(1.0, (end_ms - flight.sent_ms) / (delay_ms or 1.0))
-    return {
-        "id": flight.id,
-        "source": flight.source,
-        "target": flight.target,
-        "sent_ms": flight.sent_ms,
-        "end_ms": end_ms,
-        "sent_at": None if flight.sent_at == BEFORE else flight.sent_at,
-        "ended_at": flight.ended_at,
-        "way": way,
-        "lost": flight.why_lost,
-        "term": flight.term,
-        "text": flight.text,
-    }
+    send_event = view.messages.get(flight["id"])
+    if send_event is None or flight["ended_at"] is not None:
+        return flight
+    held_ms = view.held_ms.get(send_event.id)
+    if held_ms is None:
+        return {**flight, "end_ms": send_event.deliver_at_ms}
+    delay_ms = send_event.deliver_at_ms - flight["sent_ms"]
+    way = min(1.0, (held_ms - flight["sent_ms"]) / (delay_ms or 1.0))
+    return {**flight, "end_ms": held_ms, "way": way}
 
 
-def point_states(points: tuple[EventPoint, ...]) -> list[EventPointState]:
+def merged_points(points: tuple[EventPointState, ...]) -> list[EventPointState]:
     """One point for all events of a server at one time."""
-    sorted_points = sorted(points, key=lambda point: (point.place, point.position))
+    sorted_points = sorted(points, key=itemgetter("place", "position"))
     states: list[EventPointState] = []
-    groups = groupby(sorted_points, key=lambda point: (point.place, point.at_ms))
-    for (place, at_ms), group in groups:
+    for _, group in groupby(sorted_points, key=itemgetter("place", "at_ms")):
         events = list(group)
-        text = clip("; ".join(point.text for point in events))
-        states.append(
-            {"position": events[0].position, "at_ms": at_ms, "place": place, "text": text}
-        )
+        states.append({**events[0], "text": clip("; ".join(point["text"] for point in events))})
     return states

@@ -5,12 +5,13 @@ import pytest
 from raftcore import Cluster
 from raftcore.cluster.scripting import run_until_view
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
-from widgets.views.space_time.scene import MAX_MESSAGES, MessageFlight, scene_of
+from widgets.views.space_time.scene import MAX_MESSAGES, scene_of
+from widgets.views.space_time.state import SentMessageState
 
 
-def flights_of(cluster: Cluster, from_ms: float = 0) -> dict[int, MessageFlight]:
+def flights_of(cluster: Cluster, from_ms: float = 0) -> dict[int, SentMessageState]:
     scene = scene_of(cluster.trace, cluster.server_ids, from_ms, cluster.now_ms)
-    return {flight.id: flight for flight in scene.flights}
+    return {flight["id"]: flight for flight in scene.flights}
 
 
 @pytest.mark.parametrize("kind", [MessageDelivered, MessageDropped])
@@ -25,9 +26,9 @@ def test_each_message_lasts_until_it_is_delivered_or_lost(kind: type):
     assert ends
     for end in ends:
         flight = flights[end.id]
-        assert (flight.source, flight.target) == (end.source, end.target)
-        assert (flight.sent_ms, flight.end_ms) == (sent[end.id].at_ms, end.at_ms)
-        assert bool(flight.why_lost) == (kind is MessageDropped)
+        assert (flight["source"], flight["target"]) == (end.source, end.target)
+        assert (flight["sent_ms"], flight["end_ms"]) == (sent[end.id].at_ms, end.at_ms)
+        assert bool(flight["lost"]) == (kind is MessageDropped)
 
 
 def test_a_message_has_the_term_of_its_sender_unless_a_client_is_involved():
@@ -35,13 +36,13 @@ def test_a_message_has_the_term_of_its_sender_unless_a_client_is_involved():
     cluster.crash(cluster.run_until_elected())
     cluster.client("C1").set("x", 1)
     flights = flights_of(cluster).values()
-    assert {flight.term for flight in flights} >= {0, 1, 2}
+    assert {flight["term"] for flight in flights} >= {0, 1, 2}
     for flight in flights:
-        if "C1" in (flight.source, flight.target):
-            assert flight.term == 0
+        if "C1" in (flight["source"], flight["target"]):
+            assert flight["term"] == 0
         else:
-            sender = cluster.trace.view_after(flight.sent_at + 1).servers[flight.source]
-            assert flight.term == sender.current_term
+            sender = cluster.trace.view_after(flight["sent_at"] + 1).servers[flight["source"]]
+            assert flight["term"] == sender.current_term
 
 
 def test_a_message_that_was_held_ends_when_it_is_released():
@@ -51,11 +52,11 @@ def test_a_message_that_was_held_ends_when_it_is_released():
     cluster.hold_message(message)
     cluster.run_for(300)
     held = flights_of(cluster)[message]
-    assert (held.ended_at, held.end_ms) == (None, cluster.now_ms)
+    assert (held["ended_at"], held["end_ms"]) == (None, cluster.now_ms)
     cluster.release_message(message)
     released = flights_of(cluster)[message]
-    assert released.ended_at is not None
-    assert (released.why_lost, released.end_ms) == ("", cluster.now_ms)
+    assert released["ended_at"] is not None
+    assert (released["lost"], released["end_ms"]) == ("", cluster.now_ms)
 
 
 def test_a_window_with_too_many_messages_ends_early():

@@ -77,12 +77,18 @@ def is_cut_off_from_all(view: ClusterView, name: ServerId) -> bool:
 
 
 def cut_off_from_majority(
-    sides: Sequence[Collection[ServerId]], configuration: Configuration
+    groups: Sequence[Collection[ServerId]], configuration: Configuration
 ) -> set[ServerId]:
     """What "cut off" means as a label: on a side of a partition that has no majority."""
-    if len(sides) == 1:
+    if len(groups) == 1:
         return set()
-    return {name for side in sides if not is_quorum(configuration, side) for name in side}
+    return {name for side in groups if not is_quorum(configuration, side) for name in side}
+
+
+def sides(view: ClusterView) -> list[list[ServerId]]:
+    """The sides of a partition, or one group of all servers. A lossy link does not divide them."""
+    cuts = {ends for ends, link in view.links.items() if not link.up}
+    return connected_groups(list(view.servers), cuts)
 
 
 def connected_groups(

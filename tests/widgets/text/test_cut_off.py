@@ -7,13 +7,13 @@ from random import Random
 import pytest
 
 from raftcore import Cluster
+from raftcore.facts.reach import sides
 from raftcore.trace.faults import FaultTracker
 from widgets.text.cluster_status import cluster_status
 from widgets.view_data.series import series_of
 from widgets.view_data.server_faults import server_faults
 from widgets.views.commit_plot.commit_history import BandReader
 from widgets.views.log.logs import cut_off_servers
-from widgets.views.ring.servers import sides
 
 
 def with_random_cuts(seed: int) -> Cluster:

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from itertools import pairwise, permutations
 from math import atan2, cos, degrees, dist, pi, sin
 
+from raftcore.facts.reach import sides
 from raftcore.facts.tallies import seeks_pre_votes
 from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView, ServerView
@@ -20,7 +21,7 @@ from widgets.palette import LIGHT, ON_DEEP, term_colour, term_deep, term_line_co
 from widgets.text.cluster_status import chances, lacks_majority
 from widgets.text.quorums import current_quorums, shown_configuration
 from widgets.views.ring.constants import CAN_WIN, CANNOT_WIN, MEMBER_NOTES, PAUSED_NOTE
-from widgets.views.ring.servers import groups_of, membership_state, missing_votes, place, sides
+from widgets.views.ring.servers import groups_of, membership_state, missing_votes, place
 from widgets.views.ring.words import term_of
 from widgets.views.svg import (
     ALARM,

@@ -6,12 +6,13 @@ The number of rows is bounded.
 from heapq import nlargest
 from itertools import islice
 
+from raftcore.facts.reads import lease_span, round_answers
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import ReadServed, ReadStarted
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
+from widgets.text.quorums import tally_text
 from widgets.views.base import View
 from widgets.views.sessions.state import LeaseState, SessionsState, SessionState
 from widgets.views.sessions.tooltips import SERVED_READS
@@ -92,16 +93,12 @@ def read_name(read: ReadStarted | ReadServed) -> str:
 
 def pending_read_text(leader: ServerView, read: ReadStarted) -> str:
     """What a read still waits for (thesis 6.4, steps 2 to 4)."""
-    groups = leader.configuration.voter_groups
     if leader.configuration.all_voters == (leader.id,):
         return (
             f"{read_name(read)} waits: the only voter, {leader.id}, answers "
             f"once it has applied index {read.read_index} (now {leader.last_applied})."
         )
-    tally = " and ".join(
-        f"{sum(has_answered(leader, voter, read.round) for voter in voters)} of {len(voters)}"
-        for voters in groups
-    )
+    tally = tally_text(round_answers(leader, read.round).groups)
     apply_clause = ""
     if leader.last_applied < read.read_index:
         apply_clause = f"; then it must apply index {read.read_index} (now {leader.last_applied})"
@@ -109,11 +106,6 @@ def pending_read_text(leader: ServerView, read: ReadStarted) -> str:
         f"{read_name(read)} waits: {tally} servers have confirmed that "
         f"{leader.id} still leads, and a majority must{apply_clause}."
     )
-
-
-def has_answered(leader: ServerView, voter: ServerId, round_number: int) -> bool:
-    """Whether this voter has answered the leader's round of heartbeats, or a later round."""
-    return voter == leader.id or leader.answered.get(voter, 0) >= round_number
 
 
 def served_read_text(view: ClusterView, read: ReadServed) -> str:
@@ -131,10 +123,11 @@ def leases(view: ClusterView) -> list[LeaseState]:
         return []
     rows: list[LeaseState] = []
     for leader in view.leaders:
-        if leader.is_lease_void or leader.quorum_heard_ms is None or leader.lease_until_ms is None:
+        lease = lease_span(leader)
+        if lease is None:
             continue
-        left_ms = max(0.0, leader.lease_until_ms - view.at_ms)
-        duration_ms = leader.lease_until_ms - leader.quorum_heard_ms
-        share = min(1.0, left_ms / duration_ms) if duration_ms > 0 else 0.0
+        from_ms, until_ms = lease
+        left_ms = max(0.0, until_ms - view.at_ms)
+        share = min(1.0, left_ms / (until_ms - from_ms)) if until_ms > from_ms else 0.0
         rows.append({"leader": leader.id, "left_ms": left_ms, "share": share})
     return rows

@@ -84,3 +84,10 @@ def is_refusal(message: Message) -> bool:
 def is_refusal_without_reason(message: Message) -> bool:
     """Whether it refuses as a user's rule may. The trace has no other event for such a refusal."""
     return getattr(message, "reason", None) is None and is_refusal(message)
+
+
+def is_success(message: Message) -> bool | None:
+    """Whether a reply is positive; None for a request, and if it is unknown."""
+    if isinstance(message, ClientReply):
+        return message.ok  # a command can fail without being refused
+    return not is_refusal(message) if isinstance(message, REPLIES) else None

@@ -145,6 +145,8 @@ def message_summary(message: Message) -> str:
                 f"InstallSnapshot up to entry {message.last_included_index}: "
                 f"bytes {message.offset:,}–{end:,}{last_piece_text}, term {message.term}"
             )
+        case InstallSnapshotReply(reason=Reason.STALE_TERM):
+            return f"InstallSnapshot reply −, term {message.term}{_refusal_suffix(message.reason)}"
         case InstallSnapshotReply():
             progress = (
                 "has it all" if message.installed else f"has {counted(message.offset, 'byte')}"

@@ -3,6 +3,10 @@
 import pytest
 
 from raftcore import Cluster
+from raftcore.vocabulary.events import MessageSent
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply
+from raftcore.vocabulary.reasons import Reason
+from widgets.views.ring.ring import flight
 from widgets.views.ring.words import message_word
 
 
@@ -28,3 +32,13 @@ def test_an_election_and_a_write_can_be_followed_by_their_words():
 )
 def test_an_entry_is_named_by_its_index_if_its_command_is_long_or_only_numbers(command, words):
     assert words_of(command)[-2:] == words
+
+
+def test_a_refused_snapshot_is_not_shown_as_an_accepted_one():
+    acceptance = InstallSnapshotReply(3, "S2", 9, installed=True)
+    refusal = InstallSnapshotReply(3, "S2", 0, reason=Reason.STALE_TERM)
+    accepted = flight(MessageSent(0.0, 1, "S2", "S1", acceptance, 10.0))
+    refused = flight(MessageSent(0.0, 2, "S2", "S1", refusal, 10.0))
+    assert (accepted["ok"], accepted["word"]) == (True, "ok")
+    assert (refused["ok"], refused["word"]) == (False, "refused")
+    assert refused["label"].endswith("term 3, the request's term is older")

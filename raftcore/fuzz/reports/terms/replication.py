@@ -131,10 +131,10 @@ class Replication:
         """What keeps entries from this server, and their indexes."""
         # A fault may end before it has cost a message, or may have ended since it cost one.
         if losses.is_next_lost(self.leader, self.term, server.id, self.start):
-            if not server.alive:
-                return Reason.SERVER_DOWN, self.offered
             if (self.leader, server.id) in view.cut_ms:
                 return Reason.LINK_CUT, self.offered
+            if not server.alive:
+                return Reason.SERVER_DOWN, self.offered
         reason, indexes = self.failures.get(server.id, (None, ()))
         return Reason.LOST if reason in (Reason.SERVER_DOWN, Reason.LINK_CUT) else reason, indexes
 

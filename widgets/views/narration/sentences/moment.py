@@ -112,7 +112,7 @@ class Moment:
         """Each server's last transition of Figure 4 at this time, whichever action it follows."""
         changes: dict[ServerId, RoleChanged] = {}
         for position, event in enumerate(self.trace[self._begin : self.end], self._begin):
-            if type(event) in (Crashed, Halted):  # The server no longer has that role.
+            if isinstance(event, Crashed | Halted):  # The server no longer has that role.
                 changes.pop(event.server, None)
             elif type(event) is RoleChanged:
                 old_role = self.trace.view_after(position).servers[event.server].role

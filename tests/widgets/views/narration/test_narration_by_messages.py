@@ -199,6 +199,20 @@ def test_a_match_index_that_is_too_high_is_not_told_as_a_confirmation():
     assert texts == [Mentions("commits … Only 1 of 3 confirmed")] * len(texts)
 
 
+def test_a_commit_by_counting_replicas_of_an_earlier_term_is_told_as_that():
+    def counts_any_entry(me):
+        indexes = {peer: progress.match_index for peer, progress in me.progress.items()}
+        me.commit_to(me.quorum_index({**indexes, me.id: me.synced_index}))
+
+    logs = {"S1": "1 2", "S2": "1", "S3": "1"}
+    rules = Rules(advance_commit_index=counts_any_entry)
+    cluster = Cluster(logs=logs, config=FIGURE_2.replace(no_op=False), rules=rules, checks=False)
+    cluster.time_out("S1")
+    cluster.run_until(lambda: cluster.servers["S1"].commit_index == 2)
+    text = narrate(cluster.trace, len(cluster.trace)).text
+    assert text == Mentions("(2 of 3) … and S1 commits … although … before its own term … §5.4.2")
+
+
 def test_a_restart_after_a_kill_says_which_entries_are_not_synced():
     cluster = Cluster(size=3, seed=1, config=FIGURE_2)
     cluster.client().set("x", 1)

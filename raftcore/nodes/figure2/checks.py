@@ -5,6 +5,7 @@ need private variables such as commitIndex, so these classes adapt them. Through
 the highest index that the server could rightly have committed.
 """
 
+from statistics import median_low
 from typing import cast
 
 from raftcore.nodes import protocol
@@ -139,9 +140,8 @@ class ObservedStepCheck(StepCheck):
     @property
     def _saved_by_majority(self) -> Index:
         """The highest index on a majority, which need not include the leader (thesis 10.2.1)."""
-        last_indexes = sorted([self.me.log.last_index, *self.leader.acknowledged.values()])
-        # The lower median: a majority of the indexes are at least this high.
-        return last_indexes[(len(last_indexes) - 1) // 2]
+        # A majority of the indexes are at least as high as their lower median.
+        return median_low([self.me.log.last_index, *self.leader.acknowledged.values()])
 
     def _check_duties(self) -> None:
         me = self.me

@@ -13,6 +13,7 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
+from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
 ONLY_GRANTED = "Count only granted votes"
@@ -128,7 +129,7 @@ class ElectionCheck:
             )
 
     def _is_majority(self, count: int) -> bool:
-        return 2 * count > len(self.peers) + 1
+        return count >= majority(len(self.peers) + 1)
 
     def _miscounted_text(self, advice: str) -> str:
         """Describe the invalid replies that would complete its majority; "" if none would.

@@ -5,6 +5,7 @@ The leader is a node: another Raft implementation. `findings.violate` reports an
 """
 
 from collections.abc import Iterable
+from statistics import median_low
 
 from raftcore.nodes import protocol
 from raftcore.nodes.steps.findings import Findings
@@ -14,6 +15,7 @@ from raftcore.vocabulary.extension_messages import InstallSnapshotReply
 from raftcore.vocabulary.messages import (
     AppendEntriesReply,
 )
+from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
 _REPLIES = AppendEntriesReply, InstallSnapshotReply
@@ -104,17 +106,15 @@ class LeaderCheck:
             for peer, (stale_index, text) in self._stale_replies.items()
             if peer in lagging_peers and stale_index >= index
         ]
-        if stale_replies and 2 * (holders + len(stale_replies)) > size:
+        if stale_replies and holders + len(stale_replies) >= majority(size):
             advice = "Count only replies of the current term"
             return f"{facts}. It had received {stale_replies[-1]}. {advice}"
-        return f"{facts}, and a majority is {size // 2 + 1}"
+        return f"{facts}, and a majority is {majority(size)}"
 
     def _on_majority(self, followers: Iterable[Index]) -> Index:
         """The highest index on a majority, if the followers have reached these indexes."""
         last_index = self.me.log.last_index
-        last_indexes = sorted([last_index, *followers])
-        lower_median = last_indexes[(len(last_indexes) - 1) // 2]
-        return min(lower_median, last_index)
+        return min(median_low([last_index, *followers]), last_index)
 
     def _may_match(self, peer: ServerId) -> Index:
         """The highest matchIndex that the follower's replies justify.

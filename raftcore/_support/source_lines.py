@@ -122,6 +122,12 @@ def is_user_code(filename: str) -> bool:
     )
 
 
+def is_user_function(function: object) -> bool:
+    """Whether a callable is defined neither in this project nor in a library."""
+    code = code_of(function)
+    return code is not None and is_user_code(code.co_filename)
+
+
 def is_user_module(module: ModuleType) -> bool:
     """Whether a module's file, or failing that each of its folders, is the user's code."""
     file = getattr(module, "__file__", None)

@@ -15,7 +15,7 @@ from typing import Any, ClassVar
 import cloudpickle
 from msgspec import StructMeta
 
-from raftcore._support.source_lines import code_of, is_user_code, is_user_module
+from raftcore._support.source_lines import is_user_function, is_user_module
 
 GENERATORS = {"random": "_inst", "numpy.random.mtrand": "_rand"}
 """The name of each library's global random generator, by module.
@@ -95,7 +95,7 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
             return NotImplemented
         if name := generator_name(value):
             return resolve_name, (name,)
-        if isinstance(value, CachedFunction) and _is_own_function(value):
+        if isinstance(value, CachedFunction) and is_user_function(value):
             # Pickle would import it, and so miss what the notebook has changed in its module.
             return _with_cache, (value.__wrapped__, value.cache_parameters())
         recipe = super().reducer_override(value)
@@ -116,11 +116,6 @@ def _without_tracking(
         return constructor, arguments
     *definition, _tracking_id, extra = arguments
     return constructor, (*definition, None, extra), *state
-
-
-def _is_own_function(function: object) -> bool:
-    code = code_of(function)
-    return code is not None and is_user_code(code.co_filename)
 
 
 def _with_cache(function: Callable[..., object], parameters: dict[str, Any]) -> object:

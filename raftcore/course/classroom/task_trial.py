@@ -4,10 +4,9 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from traceback import extract_tb
-from typing import Any
 
 from raftcore._support.reprs import short_repr
-from raftcore._support.source_lines import code_of, definition_place, is_user_code, line_of
+from raftcore._support.source_lines import definition_place, is_user_function, line_of
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.course.challenges.catalogue import BY_LAB
@@ -48,18 +47,13 @@ def try_own_tasks(course: Course, assignment: Assignment) -> list[str]:
                 _grade_starter(number)
     for text in assignment.questions:
         question = QUESTIONS[text]
-        if _is_own(question.start) or _is_own(question.answer):
+        if is_user_function(question.start) or is_user_function(question.answer):
             notes += _try_ids("question", text, _ask, ids, course)
     built_in_challenges = {spec.name: spec for topic in BY_LAB.values() for spec in topic}
     for name in assignment.challenges:
         if CHALLENGES[name] is not built_in_challenges.get(name):
             notes += _try_ids("challenge", name, _play, ids, course)
     return notes
-
-
-def _is_own(function: Callable[..., Any]) -> bool:
-    code = code_of(function)
-    return code is not None and is_user_code(code.co_filename)
 
 
 def _try_ids(

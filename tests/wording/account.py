@@ -269,8 +269,9 @@ class Account:
                 return _rewritten(server, event.last_index, ())
             case ev.SnapshotInstalled():
                 index = event.last_included_index
-                log = self._snapshot_entries(event) + (server.log[index:] if event.kept else ())
-                shared = min(server.stored, len(log)) if event.kept else 0
+                is_kept = event.kept and index <= len(server.log)
+                log = server.log if is_kept else self._snapshot_entries(event)
+                shared = server.stored if is_kept else 0
                 commit = max(server.commit, index)
                 changes = {"log": log, "stored": shared, "commit": commit, "applied": index}
                 return changes | {"is_syncing": True}

@@ -1,6 +1,6 @@
-"""Short random runs with faults. Those with an odd seed have wrong rules."""
+"""Short runs with faults. The random ones have wrong rules if their seed is odd."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from random import Random
 
@@ -10,6 +10,7 @@ from wording.own_rules import CORRECT_RULES, EXAM_RULES, WRONG_RULES
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.cluster.cluster import AnyRules
+from raftcore.course import what_breaks
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
 
 SETTINGS = (
@@ -25,6 +26,15 @@ COMMANDS = ("SET x 1", "SET x 2", "APPEND x a", "GET x", "CAS x 1 3")
 BUGS = {f"bug {number}": bug.rules for number, bug in PLANTED_BUGS.items()}
 EVEN_KINDS = ({"Raft": None}, CORRECT_RULES)
 ODD_KINDS = (WRONG_RULES, WRONG_RULES, WRONG_RULES, EXAM_RULES, BUGS)
+MAX_EVENTS = 5_000
+"""The checker's time grows faster than a run, so longer ones are left out."""
+
+RARELY_HARMFUL = (
+    "counts_refusals",
+    "counts_old_votes",
+    "commits_although_it_refuses",
+    "Entries of older terms are committed by counting",
+)
 
 
 def rules_of(seed: int) -> tuple[str, AnyRules]:
@@ -34,6 +44,49 @@ def rules_of(seed: int) -> tuple[str, AnyRules]:
     kind = kinds[place]
     number = turn * kinds.count(kind) + kinds[:place].count(kind)
     return list(kind.items())[number % len(kind)]
+
+
+def staged_runs() -> Iterator[tuple[str, Cluster]]:
+    """Runs with what random faults seldom cause, each with its name."""
+    for number, bug in PLANTED_BUGS.items():
+        cluster = bug.reproduce()
+        if len(cluster.trace) <= MAX_EVENTS:
+            yield f"the trigger of bug {number}", cluster
+    for name in RARELY_HARMFUL:
+        yield f"the counterexample to {name}", what_breaks((WRONG_RULES | EXAM_RULES)[name]).cluster
+    yield "a held entry", _held_entry()
+    yield "an old leader's snapshot", _late_snapshot()
+
+
+def _held_entry() -> Cluster:
+    cluster = Cluster(3, seed=1)
+    cluster.client().set("x", 1)
+    write = cluster.submit("SET x 2", through=cluster.leader)
+    cluster.run_until(lambda: _in_flight(cluster, "entries"))
+    cluster.hold_message(_in_flight(cluster, "entries")[0])
+    write.result()
+    return cluster
+
+
+def _late_snapshot() -> Cluster:
+    cluster = Cluster(3, seed=1)
+    leader = cluster.run_until_elected()
+    follower = next(name for name in cluster.server_ids if name != leader)
+    cluster.crash(follower)
+    cluster.client().set("x", 1)
+    cluster.take_snapshot(leader)
+    cluster.run_for(100)
+    cluster.restart(follower)
+    cluster.run_until(lambda: _in_flight(cluster, "data"))
+    cluster.time_out(follower)
+    cluster.run_for(100)
+    return cluster
+
+
+def _in_flight(cluster: Cluster, field: str) -> list[int]:
+    """The ids of the messages on their way that carry something in this field."""
+    messages = cluster.view.messages
+    return [number for number, it in messages.items() if getattr(it.message, field, None)]
 
 
 def random_run(seed: int) -> Cluster:

@@ -1,6 +1,5 @@
 """Claims of a told run, and that it tells events in the order in which they happened."""
 
-import re
 from collections.abc import Callable, Iterable
 from math import inf
 from typing import Any
@@ -10,7 +9,6 @@ from wording.claims import Claims, indexes, listed, names, need, numbers
 from wording.scene import Scene, need_all, terms
 
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
 
@@ -538,13 +536,7 @@ def _tell_misses(
         lost = [int(at) for it in flights if it.dropped < inf for at in (it.sent, it.dropped)]
         times = [*lost, *range(story.now, story.end + 1)]
         parts[f"{name} has that fault"] = [at for at in times if has_fault(name, at)]
-        attempts = [
-            flight
-            for flight in flights
-            if flight.source == story.subject
-            and carried(flight.message).keys() & span
-            and flight.message.term == account.servers[story.end][story.subject].term
-        ]
+        attempts = [it for it in flights if what != "entries" and carried(it.message).keys() & span]
         # The leader sends an entry after its sync, so that may be a little later than the passage.
         sent_ms = account.times[attempts[0].sent] if attempts else inf
         if sent_ms <= account.times[story.end] + account.configs[story.end].sync_ms:

@@ -5,9 +5,11 @@ import sys
 from pathlib import Path
 
 import pytest
-from helpers.samples import ALL_CASES
-from helpers.seeds import FIRST_SEED, seeds
+from helpers.seeds import seeds
 from wording.judge import ALL_KINDS, Findings
+from wording.runs import staged_runs
+
+RUNS_PER_CASE = 50
 
 CALLERS = {"__main__", "judge", "own_rules", "runs", "said", "test_sentences_are_true"}
 """The modules that make runs and ask the lab about them. All others judge."""
@@ -39,14 +41,37 @@ def test_no_claim_is_false_in_a_few_runs() -> None:
     assert findings.met
 
 
+@pytest.fixture(scope="module")
+def findings() -> Findings:
+    """The verdicts on fixed runs, which between them have every kind of claim."""
+    findings = judged(range(300))
+    for name, cluster in staged_runs():
+        findings.add(cluster.trace, name)
+    return findings
+
+
 @pytest.mark.slow
-def test_no_claim_is_false_and_each_kind_is_made() -> None:
-    """If a kind is never made, its sentence has been reworded, and nothing checks it."""
-    findings = judged(seeds(600 if ALL_CASES else 200, weekly=500))
+def test_no_claim_is_false(findings: Findings) -> None:
     assert not findings.false, findings.report()
-    if FIRST_SEED is None:
-        assert set(findings.met) == ALL_KINDS
-        assert not findings.unread
+
+
+@pytest.mark.slow
+def test_each_kind_of_claim_is_made(findings: Findings) -> None:
+    """If a kind is never made, its sentence has been reworded, and nothing checks it."""
+    assert set(findings.met) == ALL_KINDS
+
+
+@pytest.mark.slow
+def test_each_so_and_because_is_part_of_a_claim(findings: Findings) -> None:
+    assert not findings.unread, "\n".join(findings.unread.values())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("case", seeds(1, weekly=10))
+def test_no_claim_is_false_in_other_runs(case: int) -> None:
+    start = 1_000 + case * RUNS_PER_CASE
+    findings = judged(range(start, start + RUNS_PER_CASE))
+    assert not findings.false, findings.report()
 
 
 @pytest.mark.parametrize(

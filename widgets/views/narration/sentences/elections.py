@@ -62,7 +62,7 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
                 f"No majority has answered {name} within an election timeout: it steps down. "
                 "Thesis 6.2"
             )
-        case "unknown":
+        case _:
             text = f"{name} steps down, and does not report why."
             if delivery := context.step.delivery:
                 text = f"After {delivery.source}'s {message_name(delivery.message)}, {text}"

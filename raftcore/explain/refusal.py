@@ -262,8 +262,12 @@ def refusal_sentence(refusal: Refusal) -> str:
         return f"{opening}: {_figure_2_values(verdict)}. {REFUSAL_SECTIONS[verdict.reason]}"
     if verdict and isinstance(verdict.request, AppendEntries):
         index = verdict.request.prev_log_index
-        return f"{opening}: it does not report why, and its log matches at prevLogIndex {index}."
-    return f"{opening}: it does not report why."
+        return f"{opening}, although its log matches at prevLogIndex {index}. §5.3"
+    event = refusal.event
+    record = event.message if isinstance(event, MessageSent | MessageDelivered) else event
+    if getattr(record, "reason", None) in (None, Reason.UNKNOWN):
+        return f"{opening}: it does not report why."
+    return f"{opening}, although Figure 2 does not require that." if verdict else f"{opening}."
 
 
 def why_refused_at(trace: Trace, position: int) -> str:

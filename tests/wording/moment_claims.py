@@ -361,7 +361,8 @@ def a_refusal_of_entries_arrives(
     refusals = [it for it in replies if not getattr(it, "success", False)]
     need(refusals, "the reply is no refusal")
     if hint and hint.startswith("its log"):
-        fits = any((it.conflict_term, it.conflict_index) == (0, index) for it in refusals)
+        hints = [it for it in refusals if isinstance(it, AppendEntriesReply)]
+        fits = any((it.conflict_term, it.conflict_index) == (0, index) for it in hints)
         need(fits, f"it says {refusals}")
 
 

@@ -37,9 +37,8 @@ def has_same_entry(log: LogView, other: LogView, index: Index) -> bool:
         return False
     if holds(log, index) and holds(other, index):
         return identity(log[index]) == identity(other[index])
-    return index < max(log.base_index, other.base_index) or log.term_at(index) == other.term_at(
-        index
-    )
+    is_compacted = index < max(log.base_index, other.base_index)
+    return is_compacted or log.term_at(index) == other.term_at(index)
 
 
 def holders(view: ClusterView, log: LogView, index: Index) -> list[ServerId]:

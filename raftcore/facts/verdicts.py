@@ -36,6 +36,8 @@ _DECIDING_RULES = {
     Reason.LOG_GAP: ("answer_append_entries",),
     Reason.LOG_CONFLICT: ("answer_append_entries",),
 }
+_VOTE_REASONS = Reason.ALREADY_VOTED, Reason.LOG_BEHIND, Reason.LEADER_HEARD
+_APPEND_REASONS = Reason.LOG_GAP, Reason.LOG_CONFLICT
 
 
 class Verdict(Struct, frozen=True):
@@ -98,7 +100,7 @@ def refusal_at(trace: Trace, position: int) -> Refusal | None:
         server = step.before
         if isinstance(step.message, request_type) and server.reports_log:
             answer = verdict(server, step.message)
-    reason = known_reason(view, reason)
+    reason = known_reason(view, reason, request_type)
     if reason is Reason.STALE_TERM and answer and answer.reason is not reason:
         reason = Reason.UNKNOWN  # A custom rule has called a current request stale.
     rule = ProgressRule.ACCEPT_ENTRIES if request_type is AppendEntries else ProgressRule.GRANT_VOTE
@@ -108,8 +110,12 @@ def refusal_at(trace: Trace, position: int) -> Refusal | None:
     return Refusal(event, server, peer, request_type, reason, answer, departure)
 
 
-def known_reason(view: ClusterView, reason: Reason) -> Reason:
+def known_reason(view: ClusterView, reason: Reason, request_type: type[Request]) -> Reason:
     """The reason of a refusal, or UNKNOWN if a custom rule may have given it wrongly."""
+    if reason in (_VOTE_REASONS if request_type is AppendEntries else _APPEND_REASONS):
+        return Reason.UNKNOWN
+    if reason is Reason.LEADER_HEARD and not view.config.leader_guard:
+        return Reason.UNKNOWN
     return reason if view.uses(*_DECIDING_RULES.get(reason, ())) else Reason.UNKNOWN
 
 

@@ -176,6 +176,8 @@ def _match_text(
     follower: ServerView, leader: ServerView, index: Index, context: EventContext
 ) -> str:
     """The sentence for a confirmation, which a wrong rule may give for what the log lacks."""
+    if index > leader.log.last_index:
+        return f"{follower.id} confirms entry {index} to {leader.id}, whose log ends before it."
     if not has_same_entry(follower.log, leader.log, index):
         return f"{follower.id} confirms entry {index} to {leader.id}, but their logs differ there."
     if context.before.replaced_rules:  # Then logs may share an entry, and differ before it.

@@ -1,5 +1,6 @@
 """Claims about what happens at one time: those of the narration, and of Why? about a refusal."""
 
+import re
 from collections.abc import Callable
 from itertools import pairwise, product
 from typing import Any
@@ -364,6 +365,14 @@ def a_refusal_of_entries_arrives(
         hints = [it for it in refusals if isinstance(it, AppendEntriesReply)]
         fits = any((it.conflict_term, it.conflict_index) == (0, index) for it in hints)
         need(fits, f"it says {refusals}")
+    elif hint:
+        numbers = tuple(map(int, re.findall(r"\b\d+", hint)))[:2]
+        hints = [it for it in refusals if isinstance(it, AppendEntriesReply)]
+        if hint.startswith("its entry"):
+            fields = [(it.prev_log_index, it.conflict_term) for it in hints]
+        else:
+            fields = [(it.conflict_term, it.conflict_index) for it in hints]
+        need(numbers in fields, f"it says {refusals}")
 
 
 # ---- entries

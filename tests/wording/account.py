@@ -308,11 +308,18 @@ def _process_changes(server: Server, event: Any, position: int) -> dict[str, Any
         case ev.Paused() | ev.Resumed():
             return {"paused": isinstance(event, ev.Paused)}
         case ev.Crashed() | ev.Halted():
-            return {"up": False, "paused": False, "role": "down", "commit": 0, "applied": 0}
+            return {
+                "up": False,
+                "paused": False,
+                "role": "down",
+                "commit": 0,
+                "applied": 0,
+                "is_syncing": True,
+            }
         case ev.Created():
             return Server(server.name)._asdict()
         case ev.Wiped():
-            return {"log": (), "stored": 0, "term": 0}
+            return {"log": (), "stored": 0, "term": 0, "is_syncing": False}
         case ev.Started():
             log = tuple(map(_as_read, event.entries))
             return {"log": log, "stored": len(log), "term": event.current_term}
@@ -320,6 +327,7 @@ def _process_changes(server: Server, event: Any, position: int) -> dict[str, Any
             changes = _rewritten(server, event.kept_index, event.entries)
             index = event.snapshot_index
             changes |= {"commit": index, "applied": index, "term": event.current_term}
+            changes["is_syncing"] = server.is_syncing  # It writes its files again, if it has any.
             return changes | {"up": True, "role": "follower", "since": position}
     return {}
 

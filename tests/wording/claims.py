@@ -17,20 +17,6 @@ _NO_VERB = r"(?! (?:is|are|has|have|can't|does|do) )"
 _NO_OBJECT = r"(?<!off from )(?<!send to )"
 _NUMBER = r"\d+(?:,\d{3})*"
 
-PARTS: dict[str, tuple[str, Callable[[str], Any] | None]] = {
-    "S": (r"S\d+", str),
-    "A": (r"[SC]\d+", str),
-    "SS": (rf"{_NO_OBJECT}(?:no (?:other )?server|{_SERVERS})", lambda text: subjects(text)),
-    "TO": (rf"no (?:other )?server|{_SERVERS}{_NO_VERB}", lambda text: names(text)),
-    "N": (_NUMBER, lambda text: int(text.replace(",", ""))),
-    "ENTRIES": (rf"[Ee]ntr(?:y|ies) {_NUMBER}(?:–{_NUMBER})?", lambda text: indexes(text)),
-    "OF": (r"\d+ of \d+(?:(?: old)? and \d+ of \d+(?: new voters)?)?", lambda text: shares(text)),
-    "COUNTS": (r"\d+(?: and \d+)?", lambda text: numbers(text)),
-    "has": ("has|have", None),
-    "is": ("is|are", None),
-}
-"""What `<S>` and the like stand for in a pattern, and how a match becomes a value, if it does."""
-
 REASONING = re.compile(r"(?<!done )(?<!says )\b(?:[Ss]o(?! far| that)|[Bb]ecause|since)\b")
 
 
@@ -66,6 +52,21 @@ def shares(text: str) -> list[tuple[int, int]]:
 
 def listed(servers: Iterable[str]) -> str:
     return " ".join(sorted(servers)) or "nobody"
+
+
+PARTS: dict[str, tuple[str, Callable[[str], Any] | None]] = {
+    "S": (r"S\d+", str),
+    "A": (r"[SC]\d+", str),
+    "SS": (rf"{_NO_OBJECT}(?:no (?:other )?server|{_SERVERS})", subjects),
+    "TO": (rf"no (?:other )?server|{_SERVERS}{_NO_VERB}", names),
+    "N": (_NUMBER, lambda text: int(text.replace(",", ""))),
+    "ENTRIES": (rf"[Ee]ntr(?:y|ies) {_NUMBER}(?:–{_NUMBER})?", indexes),
+    "OF": (r"\d+ of \d+(?:(?: old)? and \d+ of \d+(?: new voters)?)?", shares),
+    "COUNTS": (r"\d+(?: and \d+)?", numbers),
+    "has": ("has|have", None),
+    "is": ("is|are", None),
+}
+"""What `<S>` and the like stand for in a pattern, and how a match becomes a value, if it does."""
 
 
 class Kind(NamedTuple):

@@ -122,7 +122,11 @@ def _by_name(functions_by_rule):
 
 def _rewritten(rule):
     """Rules that do just what Raft's do, although the lab can't know that."""
-    return Rules(**{rule: lambda me, message: getattr(RAFT, rule)(me, message)})
+
+    def mine(me, message):
+        return getattr(RAFT, rule)(me, message)
+
+    return Rules(**{rule: mine})
 
 
 # Those that have misled the lab most come first, so that the quick test has them.

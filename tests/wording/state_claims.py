@@ -32,7 +32,7 @@ def nobody_leads(scene: Scene) -> None:
 
 
 def _followers(scene: Scene) -> set[str]:
-    """The leader, and the servers that have had a message from it in its term, and are still in it."""
+    """The leader, and the servers in its term that have had a message from it."""
     leader = scene.me
     followers = {leader.name}
     for server in scene.servers.values():
@@ -197,7 +197,7 @@ def ring_vote(scene: Scene, voter: str, status: str) -> None:
 
 
 def _is_syncing_an_answer(scene: Scene, voter: str) -> bool:
-    """Whether the voter may have decided, and its reply waits for its disk or was lost in a crash."""
+    """Whether the voter may have decided, although no reply has left it."""
     server = scene.servers[voter]
     return server.is_syncing or not server.runs or server.since > scene.me.since
 
@@ -230,7 +230,9 @@ REFUSAL_CAUSES = {
 @claim("<SS> <has> not answered yet")
 def have_not_answered(scene: Scene, voters: set[str]) -> None:
     for voter in voters:
-        has_answered = any(it.handled <= scene.end for it in _replies(scene, voter))
+        # A refusal from an earlier term may be the answer to an earlier request.
+        replies = [it for it in _replies(scene, voter) if it.message.term >= scene.me.term]
+        has_answered = any(it.handled <= scene.end for it in replies)
         need(not has_answered or scene.me.is_syncing, f"the answer of {voter} has arrived")
 
 
@@ -479,7 +481,8 @@ def a_refusal_holds_it_up(scene: Scene, servers: set[str], index: int) -> None:
     for name in servers:
         flights = scene.account.flights(name, scene.subject, AppendEntriesReply)
         replies = [it.message for it in flights if it.sent <= scene.end]
-        if scene.servers[name].is_syncing:  # Its latest reply has not left yet.
+        held = scene.replies(name, scene.subject, AppendEntriesReply)
+        if held is None or any(not it.message.success for it in held):  # It waits for a sync.
             continue
         need(any(not it.success for it in replies), f"{name} has refused nothing")
         last = replies[-1]

@@ -245,7 +245,7 @@ def get_few_votes(story: Telling, most: int | None) -> None:
 
 @claim("<SS> refuses? to vote for it")
 def refuse_to_vote(story: Telling, voters: set[str]) -> None:
-    """A voter decides before it syncs, so a refusal may be told from when its request is handled."""
+    """A voter decides before it syncs, so it refuses when it handles the request."""
     account = story.account
     parts = {}
     for voter in voters:

@@ -89,7 +89,7 @@ class Findings:
             self.unread.setdefault(form, f"{run}, {text.speaker}: {sentence}")
 
     def report(self, examples: int = 2) -> str:
-        """For each kind of false claim: in how many runs it is made, and examples."""
+        """For each kind of claim that is false, the number of such runs and some examples."""
         by_kind: dict[str, dict[str, FalseClaim]] = {}
         for claim in self.false:
             by_kind.setdefault(claim.kind, {}).setdefault(claim.run, claim)

@@ -54,21 +54,22 @@ def staged_runs() -> Iterator[tuple[str, Cluster]]:
             yield f"the trigger of bug {number}", cluster
     for name in RARELY_HARMFUL:
         yield f"the counterexample to {name}", what_breaks((WRONG_RULES | EXAM_RULES)[name]).cluster
-    for name in ("Raft", "own answer_pre_vote"):
-        yield f"slow pre-votes with {name}", _slow_pre_votes(CORRECT_RULES.get(name))
+    yield "slow pre-votes", _slow_pre_votes()
     yield "a held entry", _held_entry()
     yield "an old leader's snapshot", _late_snapshot()
 
 
-def _slow_pre_votes(rules: AnyRules) -> Cluster:
-    """The refusals of one round of pre-votes arrive during the next."""
-    cluster = Cluster(5, 1, PRODUCTION, rules)
+def _slow_pre_votes() -> Cluster:
+    """The answers to one round of pre-votes arrive during the next."""
+    cluster = Cluster(3, 1, PRODUCTION)
     cluster.client().set("x", 1)
-    leader = cluster.leader
-    cluster.set_config(delay_ms=(100, 200))
-    cluster.run_for(100)
-    cluster.crash(leader)
-    cluster.run_for(1_500)
+    leader, (candidate, voter) = cluster.leader, cluster.followers
+    cluster.set_link(candidate, voter, delay_ms=60)
+    cluster.set_link(voter, candidate, delay_ms=60)
+    cluster.isolate(leader)
+    for _ in range(3):
+        cluster.time_out(candidate)
+        cluster.run_for(100)
     return cluster
 
 

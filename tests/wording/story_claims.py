@@ -536,7 +536,9 @@ def _tell_misses(
         lost = [int(at) for it in flights if it.dropped < inf for at in (it.sent, it.dropped)]
         times = [*lost, *range(story.now, story.end + 1)]
         parts[f"{name} has that fault"] = [at for at in times if has_fault(name, at)]
-        attempts = [it for it in flights if what != "entries" and carried(it.message).keys() & span]
+        sender = account.servers[story.end].get(story.subject, Server(""))
+        meant = {(index, sender.entry(index)) for index in span if what != "entries"}
+        attempts = [flight for flight in flights if meant & set(carried(flight.message).items())]
         # The leader sends an entry after its sync, so that may be a little later than the passage.
         sent_ms = account.times[attempts[0].sent] if attempts else inf
         if sent_ms <= account.times[story.end] + account.configs[story.end].sync_ms:

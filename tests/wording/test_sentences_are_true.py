@@ -2,6 +2,7 @@
 
 import ast
 import sys
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -9,7 +10,10 @@ from helpers.seeds import seeds
 from wording.judge import ALL_KINDS, Findings
 from wording.runs import staged_runs
 
-RUNS_PER_CASE = 50
+RUNS_PER_PART = 50
+
+FIXED_PARTS = [*range(6), "staged"]
+"""Between them, these runs have every kind of claim."""
 
 CALLERS = {"__main__", "judge", "own_rules", "runs", "said", "test_sentences_are_true"}
 """The modules that make runs and ask the lab about them. All others judge."""
@@ -35,43 +39,38 @@ def judged(run_seeds: range) -> Findings:
     return findings
 
 
+@cache
+def judged_part(part: int | str) -> Findings:
+    if isinstance(part, int):
+        return judged(range(part * RUNS_PER_PART, (part + 1) * RUNS_PER_PART))
+    findings = Findings()
+    for name, cluster in staged_runs():
+        findings.add(cluster.trace, name)
+    return findings
+
+
 def test_no_claim_is_false_in_a_few_runs() -> None:
     findings = judged(range(16))
     assert not findings.false, findings.report()
     assert findings.met
 
 
-@pytest.fixture(scope="module")
-def findings() -> Findings:
-    """The verdicts on fixed runs, which between them have every kind of claim."""
-    findings = judged(range(300))
-    for name, cluster in staged_runs():
-        findings.add(cluster.trace, name)
-    return findings
-
-
 @pytest.mark.slow
-def test_no_claim_is_false(findings: Findings) -> None:
+@pytest.mark.parametrize("part", [*FIXED_PARTS, *seeds(0, weekly=10)])
+def test_no_claim_is_false(part: int | str) -> None:
+    findings = judged_part(part)
     assert not findings.false, findings.report()
 
 
 @pytest.mark.slow
-def test_each_kind_of_claim_is_made(findings: Findings) -> None:
+def test_each_kind_of_claim_is_made() -> None:
     """If a kind is never made, its sentence has been reworded, and nothing checks it."""
-    assert set(findings.met) == ALL_KINDS
+    assert {kind for part in FIXED_PARTS for kind in judged_part(part).met} == ALL_KINDS
 
 
 @pytest.mark.slow
-def test_each_so_and_because_is_part_of_a_claim(findings: Findings) -> None:
-    assert not findings.unread, "\n".join(findings.unread.values())
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("case", seeds(1, weekly=10))
-def test_no_claim_is_false_in_other_runs(case: int) -> None:
-    start = 1_000 + case * RUNS_PER_CASE
-    findings = judged(range(start, start + RUNS_PER_CASE))
-    assert not findings.false, findings.report()
+def test_each_so_and_because_is_part_of_a_claim() -> None:
+    assert not [sentence for part in FIXED_PARTS for sentence in judged_part(part).unread.values()]
 
 
 @pytest.mark.parametrize(

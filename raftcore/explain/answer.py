@@ -15,6 +15,7 @@ from raftcore.explain.connectivity import (
     clauses_by_server,
     in_time_suffix,
     join_clauses,
+    late_leader_text,
     majority_needed,
     names_text,
     why_stopped,
@@ -51,6 +52,7 @@ _PREDICATES = {
     Kind.REMOVED_CANDIDATE: (
         "is outside the configuration, but can still start elections, which depose the leader"
     ),
+    Kind.REMOVED_LEADER: "was the last leader, but has been removed from the voters",
     Kind.LATER_TERM: "started a later term, which made {peer}, the last leader, step down",
     Kind.TRANSFER: "started a later term while {peer} was transferring its leadership to it",
     Kind.DEAF_CANDIDATE: (
@@ -148,7 +150,8 @@ def _faults_text(view: ClusterView, diagnosis: Diagnosis) -> str:
     stopped_names = {stop.address for stop in stops}
     other_voters = set(configuration.all_voters) - stopped_names
     lacks_majority = diagnosis.outlook is Outlook.NO_MAJORITY and bool(other_voters)
-    if not lacks_majority or not leaves_no_majority(view, stopped_names, links):
+    lacks_majority = lacks_majority and leaves_no_majority(view, stopped_names, links)
+    if not lacks_majority or late_leader_text(view):
         return f"{text}."
     if not links and not configuration.is_joint:
         return f"{text}. The remaining {_too_few(view, other_voters)}."

@@ -9,12 +9,14 @@ from raftcore.explain.disruption import (
     disconnected_candidates,
     disruptive_servers,
 )
-from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait
+from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait, stopped_among
 from raftcore.explain.queues import is_catch_up_limited, longest_queue
 from raftcore.facts.reach import is_running, reachable_voters
 from raftcore.facts.tallies import tally
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.regions import distance_ms
 from raftcore.vocabulary.timing import longer_timers, round_trip_ms, timing_problem
 
@@ -60,15 +62,27 @@ def _leader_delays(view: ClusterView, wait: Wait, leader: ServerView) -> list[Ob
         name: _delay(view, wait, leader, name) for name in {leader.id, *voters, *wait.parties}
     }
     needed_names = set(wait.parties)
+    stops = []
     if wait.need is not Need.NOTHING:
         needed_names.add(leader.id)
         if view.uses("is_quorum"):
             prompt_voters = [name for name in voters if not delays[name]]
             needed_names.update(tally(leader.configuration, prompt_voters).missing_voters)
+            stops = _missed_voters(view, leader.configuration, {leader.id, *prompt_voters})
             # A leader that reaches no majority in time may be waiting for a late reply.
             for name in tally(leader.configuration, voters).missing_voters:
                 delays[name] = _poor_link(view, name, [leader.id])
-    return [delay for name in sorted(needed_names) if (delay := delays.get(name))]
+    obstacles = [delay for name in sorted(needed_names) if (delay := delays.get(name))]
+    return stops + obstacles if obstacles else []
+
+
+def _missed_voters(
+    view: ClusterView, configuration: Configuration, prompt_voters: set[ServerId]
+) -> list[Obstacle]:
+    """The stopped voters, if with them a majority would need no slow voter."""
+    names = stopped_among(view, tally(configuration, prompt_voters).missing_voters)
+    would_help = is_quorum(configuration, {*prompt_voters, *names})
+    return [Obstacle(Kind.STOPPED, name) for name in names if would_help]
 
 
 def _delay(view: ClusterView, wait: Wait, leader: ServerView, name: Address) -> Obstacle | None:
@@ -94,8 +108,9 @@ def _election_delays(view: ClusterView) -> list[Obstacle]:
         link = _poor_link(view, name, voters[:position])
         if delay := slow_disk(view, view.servers[name]) or link:
             delays[name] = delay
-    needed_names = tally(configuration, set(voters).difference(delays)).missing_voters
-    obstacles = []
+    prompt_voters = set(voters).difference(delays)
+    needed_names = tally(configuration, prompt_voters).missing_voters
+    obstacles = _missed_voters(view, configuration, prompt_voters) if delays else []
     for name, delay in delays.items():
         # A delay at the last leader may be why there is an election.
         if name in needed_names or view.last_elected in (name, delay.peer):

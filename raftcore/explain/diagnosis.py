@@ -169,9 +169,11 @@ def _broken_links(
 
 
 def _why_leader_was_lost(view: ClusterView) -> list[Obstacle]:
-    if view.last_elected not in _contenders(view):
+    if view.last_elected is None:
         return []
     leader = view.servers[view.last_elected]
+    if leader.id not in _contenders(view):
+        return [] if may_campaign(leader) else [Obstacle(Kind.REMOVED_LEADER, leader.id)]
     return obstacles_to(view, leader, [leader.id]) or majority_obstacles(view, leader)
 
 

@@ -54,6 +54,7 @@ class Kind(Enum):
     REMOVED_CANDIDATE = auto()
     DISCONNECTED_CANDIDATE = auto()
     DEAF_CANDIDATE = auto()
+    REMOVED_LEADER = auto()
     LATER_TERM = auto()
     TRANSFER = auto()
     ELECTION_TIMING = auto()

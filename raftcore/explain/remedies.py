@@ -6,10 +6,10 @@ from math import comb
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.explain.connectivity import has_poor_links, names_text
 from raftcore.explain.diagnosis import Diagnosis, Outlook, Repair
-from raftcore.explain.obstacles import Kind
+from raftcore.explain.obstacles import Kind, Obstacle
 from raftcore.explain.queues import queue_advice
 from raftcore.explain.short_timers import timer_advice
-from raftcore.facts.reach import possible_followers
+from raftcore.facts.reach import is_running, possible_followers
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.quorum import is_quorum
@@ -51,7 +51,25 @@ def delay_advice(view: ClusterView, diagnosis: Diagnosis) -> str:
             "With check_quorum, a leader steps down if no majority answers it within an election "
             "timeout, and such a sync takes longer."
         )
+    if _do_syncs_outlast_elections(view, diagnosis):
+        sentences.append(
+            "A vote waits for a sync, but the shortest election timeout is "
+            f"{view.config.election_timeout_ms[0]:g} ms, so elections may end without a leader "
+            "(§5.6)."
+        )
     return " ".join(sentences)
+
+
+def _do_syncs_outlast_elections(view: ClusterView, diagnosis: Diagnosis) -> bool:
+    """Whether each majority has a voter whose sync takes as long as an election timeout."""
+    is_said = Obstacle(Kind.ELECTION_TIMING) in diagnosis.obstacles
+    if diagnosis.outlook is not Outlook.ELECTION or is_said or view.has_nodes:
+        return False
+    disks = [obstacle for obstacle in diagnosis.obstacles if obstacle.kind is Kind.SLOW_DISK]
+    shortest_ms = view.config.election_timeout_ms[0]
+    slow_names = {disk.address for disk in disks if disk.amount >= shortest_ms}
+    prompt_names = {name for name, server in view.servers.items() if is_running(server)}
+    return bool(slow_names) and not is_quorum(view.configuration, prompt_names - slow_names)
 
 
 def _is_majority_too_slow(view: ClusterView, diagnosis: Diagnosis) -> bool:

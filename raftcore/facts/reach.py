@@ -53,8 +53,26 @@ def possible_followers(view: ClusterView, leader: ServerView) -> list[ServerId]:
 
 
 def can_commit(view: ClusterView, leader: ServerView) -> bool:
-    """Whether a quorum can hear this leader, answer it, and is in no later term."""
+    """Whether a quorum can hear this leader, answer it in time, and is in no later term."""
     return is_running(leader) and is_quorum(leader.configuration, possible_followers(view, leader))
+
+
+def eventual_followers(view: ClusterView, leader: ServerView) -> list[ServerId]:
+    """Like `possible_followers`, but also those behind slow or lossy links."""
+    voters = [view.servers[name] for name in leader.configuration.all_voters]
+    return [
+        voter.id
+        for voter in filter(is_running, voters)
+        if voter.current_term <= leader.current_term
+        and problem_between(view, leader, voter) is not LinkProblem.CUT
+    ]
+
+
+def may_commit_late(view: ClusterView, leader: ServerView) -> bool:
+    """Whether a leader has a quorum only with slow or lossy links, over which it may commit."""
+    if not is_running(leader) or view.config.loss == 1 or can_commit(view, leader):
+        return False
+    return is_quorum(leader.configuration, eventual_followers(view, leader))
 
 
 def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:

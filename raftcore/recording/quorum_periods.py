@@ -116,6 +116,9 @@ def find_quorum_periods(rows: EventRows, scenario: Scenario) -> list[QuorumPerio
         if type(event) is ev.LinkChanged and any(map(is_client_name, (event.source, event.target))):
             continue
         cluster.absorb(event, position)
+        was_stuck = bool(periods) and periods[-1].cause == "leader's disk stuck"
+        if was_stuck and type(event) is ev.Halted and periods[-1].leadership.ended == position:
+            periods[-1].cause = "leader halted"  # its sync has failed, and does not hang
         leadership = cluster.leadership_that_can_commit()
         config = cluster.view.config
         if period is not None:

@@ -71,5 +71,5 @@ def test_a_small_delay_leaves_servers_connected() -> None:
 
 
 def test_only_cut_links_rule_out_a_late_commit() -> None:
-    assert "in time" in cluster_status(with_links(delay_ms=SLOW).view).text
-    assert "in time" not in cluster_status(with_links(up=False).view).text
+    assert "may be slow to commit" in cluster_status(with_links(delay_ms=SLOW).view).text
+    assert "can't commit:" in cluster_status(with_links(up=False).view).text

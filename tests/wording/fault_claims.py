@@ -125,7 +125,7 @@ def named_faults_leave_no_majority(scene: Scene, sizes: list[tuple[int, int]] | 
 
 @claim(
     r", so <S> can't get a majority",
-    r"<S> leads term \d+, but (?:can't commit|has no majority)(?: in time)?: [^.]*",
+    r"<S> leads term \d+, but (?:can't commit|has no majority|may be slow to [^:]*): [^.]*",
 )
 def named_faults_leave_it_no_majority(scene: Scene, name: str) -> None:
     server = scene.servers[name]

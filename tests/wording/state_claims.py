@@ -51,12 +51,15 @@ def reaches_a_majority(scene: Scene, name: str) -> None:
     need(scene.servers[name].is_majority(reached), f"it reaches {listed(reached)}")
 
 
-@claim(r"<S>(?: \(term \d+\) (?:can't commit|has no majority)| still [^.]* has lost its majority)")
+@claim(
+    r"<S>(?: \(term \d+\)| leads term \d+, but) (?:can't commit|has no majority)",
+    "<S> still believes that it leads, but (?:can't commit|has lost its majority)",
+)
 def has_no_majority(scene: Scene, name: str) -> None:
+    """Slow is not lost: a leader may commit over any link that is up."""
     leader = scene.servers[name]
-    reached = {it for it in _reached_in_time(scene, name) if scene.servers[it].term <= leader.term}
-    is_hindered = leader.paused or _is_network_poor(scene)
-    need(is_hindered or not leader.is_majority(reached), f"it reaches {listed(reached)}")
+    reached = {it for it in scene.reached_by(name) if scene.servers[it].term <= leader.term}
+    need(leader.paused or not leader.is_majority(reached), f"it reaches {listed(reached)}")
 
 
 @claim("No (?:other )?leader is possible", "leave no connected majority", "no leader can get a")

@@ -13,7 +13,6 @@ from raftcore.explain.connectivity import (
     clause,
     faulty_links_text,
     has_poor_links,
-    in_time_suffix,
     join_clauses,
     leaders_by_term,
 )
@@ -26,6 +25,7 @@ from raftcore.facts.reach import (
     is_cut,
     is_cut_off_from_all,
     is_running,
+    may_commit_late,
     possible_followers,
     reachable_voters,
     reaches,
@@ -130,7 +130,7 @@ def _no_quorum_text(view: ClusterView, subject: str, reason: str) -> str:
     if not view.uses(*ELECTION_RULES):  # a wrong rule may elect one all the same
         return f"{subject} now, and {reason}."
     if has_poor_links(view, view.servers.values()):  # one may still be elected
-        return f"{subject} can commit in time: {reason}."
+        return f"{subject} can commit within an election timeout: {reason}."
     return f"{subject} is possible: {reason}."
 
 
@@ -139,13 +139,16 @@ def _ability_text(view: ClusterView, leader: ServerView) -> str:
     is_known = bool(leader.node) or commits_as_raft(view, leader)
     if can_commit(view, leader):
         return "can commit" if is_known else "reaches a majority"
-    ability = "can't commit" if is_known else "has no majority"
-    return f"{ability}{in_time_suffix(view, [leader])}"
+    if may_commit_late(view, leader):
+        return "may be slow to commit" if is_known else "may be slow to reach a majority"
+    return "can't commit" if is_known else "has no majority"
 
 
 def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
     """Whether a running leader can't commit. With a replaced `is_quorum`, that is unknown."""
-    return view.uses("is_quorum") and not leader.paused and not can_commit(view, leader)
+    if leader.paused or not view.uses("is_quorum"):
+        return False
+    return not can_commit(view, leader) and not may_commit_late(view, leader)
 
 
 # ---- leaders
@@ -207,7 +210,7 @@ def _followers_text(view: ClusterView, leader: ServerView, followers: set[Server
         return ALL_FOLLOW_TEXTS.get(
             len(other_voters), f"all {len(other_voters)} other servers follow it"
         )
-    in_time = in_time_suffix(view, [leader])
+    in_time = " in time" if has_poor_links(view, [leader]) else ""
     if leader.configuration.is_joint:
         support = tally(leader.configuration, {leader.id, *followers})
         return f"{_joint_voters_text(support)} support it{in_time}"
@@ -224,7 +227,7 @@ def _joint_voters_text(count: Tally) -> str:
 
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:
-    """A sentence on why a leader can't commit, and on who may replace it."""
+    """A sentence on why a leader commits late or not at all, and on who may replace it."""
     opening = f"{leader.id} leads term {leader.current_term}, but {_ability_text(view, leader)}"
     obstacles = majority_obstacles(view, leader)
     if not obstacles:  # It reaches a majority, but only with servers that are in later terms.

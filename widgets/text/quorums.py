@@ -7,7 +7,13 @@ from collections.abc import Iterable
 
 from msgspec import Struct
 
-from raftcore.facts.reach import is_running, reachable_voters, true_followers
+from raftcore.facts.reach import (
+    eventual_followers,
+    is_running,
+    may_commit_late,
+    reachable_voters,
+    true_followers,
+)
 from raftcore.facts.tallies import Quorum, Tally, seeks_pre_votes, tally, votes
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role
@@ -62,6 +68,8 @@ def _rank(candidate: ServerView) -> tuple[int, int]:
 def _support(view: ClusterView, leader: ServerView) -> Tally:
     """The leader's followers and, until they are a quorum, reachable servers that voted for it."""
     supporters = true_followers(view, leader)
+    if may_commit_late(view, leader):
+        supporters |= view.followers_of(leader).intersection(eventual_followers(view, leader))
     if not tally(leader.configuration, supporters).is_met:
         for name in reachable_voters(view, leader, leader.configuration):
             voter = view.servers[name]

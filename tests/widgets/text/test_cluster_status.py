@@ -196,7 +196,7 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
     others = [peer for peer in it.configuration.all_voters if peer != name]
     answering = [peer for peer in others if answers(view, name, peer)]
     assert (it.role, it.current_term, it.alive) == (Role.LEADER, term, True)
-    if found := re.search(r"but can't commit(?: in time)?: ([^.]*)", text):
+    if found := re.search(r"but (?:can't|may be slow to) commit: ([^.]*)", text):
         blamed = re.findall(r"S\d+", found[1].replace(f"cut off from {name}", "cut off"))
         able = set(answering)
         if "later term" in found[1]:

@@ -10,7 +10,7 @@ from math import inf
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.facts.reach import can_commit
+from raftcore.facts.reach import can_commit, may_commit_late
 from raftcore.trace.fold import apply_event
 from raftcore.trace.selection import EventTypes
 from raftcore.trace.trace import Trace
@@ -95,7 +95,11 @@ class Overview:
             self.terms = thinned(self.terms, MAX_SPANS // 2, lambda start: start[0])
 
     def _update_periods(self, view: ClusterView) -> None:
-        leaders = [server for server in view.leaders if can_commit(view, server)]
+        leaders = [
+            server
+            for server in view.leaders
+            if can_commit(view, server) or may_commit_late(view, server)
+        ]
         leader = max(leaders, key=lambda server: server.current_term, default=None)
         if self.periods and self.periods[-1].to_ms == inf:
             period = self.periods[-1]

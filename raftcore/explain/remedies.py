@@ -53,7 +53,7 @@ def delay_advice(view: ClusterView, diagnosis: Diagnosis) -> str:
         )
     if _do_syncs_outlast_elections(view, diagnosis):
         sentences.append(
-            "A vote waits for a sync, but the shortest election timeout is "
+            "A vote needs a sync, but the shortest election timeout is "
             f"{view.config.election_timeout_ms[0]:g} ms, so elections may end without a leader "
             "(§5.6)."
         )

@@ -272,6 +272,8 @@ NO_PROMISES = (
     "could overwrite it if elected once the faults end",
     "wait until you deliver them",
     "reads must wait until a majority confirms",
+    "A vote counts once it arrives",
+    "which no longer waits for it",
     "Only a majority can elect",
     "no leader can get a majority",
 )

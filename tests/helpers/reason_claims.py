@@ -237,6 +237,14 @@ STATEMENTS: dict[str, Check] = {
         t.state[s].current_term >= t.state[old_leader].current_term
         and t.state[old_leader].role is not LEADER
     ),
+    "<S> was the last leader, but has been removed": lambda t, s: (
+        s not in t.state[s].configuration.all_voters
+        and t.state[s].current_term > 0
+        and not (s in t.alive and t.state[s].role is LEADER)
+    ),
+    "<S> has not committed [^.:]*entry <N>": lambda t, s, index: (
+        t.about(s, index) and t.me.commit_index < index
+    ),
     "<S> still believes that it leads": lambda t, s: t.about(s) and t.me.role is LEADER,
     "but (?:can't commit|reads must wait)": lambda t: not t.can_commit(),
     "it is cut off from <SS>": lambda t, ss: t.are_cut([t.me.id], names(ss)),
@@ -501,6 +509,7 @@ GENERAL_STATEMENTS = (
     r"(?:(?:§|[Tt]hesis |Figure )[\d.]+(?:, )?)+",
     r"Raft retries requests that get no reply\.",
     r"With check_quorum, a leader steps down if no majority answers it .*",
+    r"A vote needs a sync, but the shortest election timeout is .*",
     r"<S> must delete it if that leader's entries reach it\.",
     r"Crash a removed server, or turn on pre_vote\.",
     r"<S> may lack committed entries\.",

@@ -211,17 +211,20 @@ class Trace:
         """The cluster after the first `position` events."""
         position = min(max(position, 0), len(self._events))
         with self._lock:
-            self._fold_up_to(position)
             folded_count, latest_view = self._latest
             if position == folded_count:
                 return latest_view
             keyframe_number = position // self._keyframe_every
             start = keyframe_number * self._keyframe_every
+            # The views after the keyframe are kept, since a frame also asks for some of those.
+            self._fold_up_to(start)
             if self._recent_views[0] is not self._keyframes[keyframe_number]:
                 self._recent_views = [self._keyframes[keyframe_number]]
             views = self._recent_views
             for event in self._events[start + len(views) - 1 : position]:
                 views.append(apply_event(views[-1], event))
+            if position > folded_count:
+                self._latest = position, views[position - start]
             return views[position - start]
 
     def position_at(self, at_ms: float) -> int:

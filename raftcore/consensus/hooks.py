@@ -288,7 +288,7 @@ def _answer_pre_vote(node: HookedNode, request: PreVote) -> None:
         me.send(candidate, reply)
     if reply and reply.vote_granted:
         withdraw_pre_vote(me, candidate)
-    if reply and reply.reason:
+    elif reply and reply.reason:
         me.emit(VoteDenied(me.now_ms, me.id, candidate, term, reply.reason, pre_vote=True))
 
 

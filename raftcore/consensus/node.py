@@ -143,14 +143,14 @@ class RaftNode:
         me = self.state
         leader = request.leader_id
         me.send(leader, reply)
-        if reply.reason:
+        if reply.reason and not reply.success:
             index = request.prev_log_index
             me.emit(AppendRefused(me.now_ms, me.id, leader, request.term, index, reply.reason))
 
     def _answer_vote(self, request: RequestVote, reply: RequestVoteReply) -> None:
         me = self.state
         me.send(request.candidate_id, reply)
-        if reply.reason:
+        if reply.reason and not reply.vote_granted:
             me.emit(VoteDenied(me.now_ms, me.id, request.candidate_id, request.term, reply.reason))
 
     def _election_timeout(self) -> None:

@@ -3,11 +3,13 @@
 from collections.abc import Iterator
 
 import pytest
+from msgspec.structs import replace
 from wording.said import about_moments, moment_ends
 
 from raftcore import FIGURE_2, AppendEntriesReply, Cluster, RequestVoteReply, Rules
 from raftcore.checks import why_no_leader
 from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.reasons import Reason
 
 REASONS = (
@@ -65,3 +67,26 @@ def test_logs_do_not_differ_at_an_entry_that_neither_has():
     end = cluster.view.servers["S1"].log.last_index
     confirmation = next(text for text in texts(cluster) if " confirms " in text)
     assert f"confirms entry {end + 1} to S1, whose log ends before it" in confirmation
+
+
+@pytest.mark.parametrize("reason", REASONS)
+@pytest.mark.parametrize("pre_vote", [False, True])
+def test_a_yes_that_keeps_the_reason_of_a_no_is_not_told_as_a_refusal(reason: Reason, pre_vote):
+    def with_reason(rule):
+        def answer(me, request):
+            return replace(rule(me, request), reason=reason)
+
+        return answer
+
+    names = "answer_request_vote", "answer_pre_vote", "answer_append_entries"
+    rules = Rules(**{name: with_reason(getattr(Rules(), name)) for name in names})
+    cluster = Cluster(3, 1, replace(FIGURE_2, pre_vote=pre_vote), rules, checks=False)
+    cluster.time_out("S1")
+    cluster.run_for(120)
+    answers = {
+        getattr(event.message, "vote_granted", getattr(event.message, "success", None))
+        for event in cluster.trace
+        if isinstance(event, MessageSent)
+    }
+    assert answers == {True, None}
+    assert [text for text in texts(cluster) if "refus" in text] == []

@@ -171,7 +171,7 @@ class Account:
         return [
             flight
             for flight in self.flights(None, candidate, RequestVoteReply)
-            if flight.message.term == term
+            if (flight.message.vote_granted and flight.message.term == term)
             or (not flight.message.vote_granted and asked[flight.source] < flight.sent)
         ]
 

@@ -561,9 +561,10 @@ def crash(scene: Scene, servers: set[str], term: int | None) -> None:
 def restarts(scene: Scene, name: str, keeper: str, term: int, index: int | None) -> None:
     _, server = _change(scene, name, lambda old, new: new.up and not old.up, "it does not")
     need((server.term, len(server.log)) == (term, index or 0), f"it has {terms(server)}")
-    crashes = [it for at, it in scene.account.events(ev.Crashed, name) if at <= scene.end]
+    stopped = max(at for at in scene.account.stops(name) if at <= scene.end)
+    kills = [at for at, it in scene.account.events(ev.Crashed, name) if not it.power_loss]
     # What a killed process has written may be only in the cache of the operating system.
-    if keeper == "disk" and crashes and not crashes[-1].power_loss:
+    if keeper == "disk" and stopped in kills:
         need(server.stored == len(server.log), f"only {server.stored} entries are synced")
 
 

@@ -240,6 +240,7 @@ def get_few_votes(story: Telling, most: int | None) -> None:
                     if account.servers[at][name].since == start
                 ]
                 votes = account.votes(name, term, lasts[-1]).handled
+                votes &= account.servers[start][name].voters
                 need(len(votes) <= (most or 1), f"in term {term}, {name} gets {listed(votes)}")
 
 

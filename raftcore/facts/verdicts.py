@@ -10,10 +10,11 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVote, PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
+    ClientReply,
     Message,
     RequestVote,
     RequestVoteReply,
@@ -84,7 +85,9 @@ def refusal_at(trace: Trace, position: int) -> Refusal | None:
         case ev.AppendRefused(server=name, leader=peer, reason=reason):
             request_type = AppendEntries
             step = step_at(trace, position)
-        case ev.MessageSent() | ev.MessageDelivered() if _refuses(event.message):
+        case ev.MessageSent() | ev.MessageDelivered() if is_refusal(event.message):
+            if type(event.message) not in _REQUEST_TYPES:  # Figure 2 has no verdict on the others.
+                return None
             name, peer = event.source, event.target
             reason = getattr(event.message, "reason", None) or Reason.UNKNOWN
             request_type = _REQUEST_TYPES[type(event.message)]
@@ -153,10 +156,18 @@ def request_term(request: Request) -> Term:
     return request.next_term if isinstance(request, PreVote) else request.term
 
 
-def _refuses(message: Message) -> bool:
-    if isinstance(message, RequestVoteReply | PreVoteReply):
-        return not message.vote_granted
-    return isinstance(message, AppendEntriesReply) and not message.success
+def is_refusal(message: Message) -> bool:
+    """Whether the message is a reply that refuses a vote, entries, a snapshot or a request."""
+    match message:
+        case RequestVoteReply() | PreVoteReply():
+            return not message.vote_granted
+        case AppendEntriesReply():
+            return not message.success
+        case InstallSnapshotReply():
+            return message.reason is Reason.STALE_TERM
+        case ClientReply():
+            return message.reason is not None and not message.is_answer
+    return False
 
 
 def _append_reason(request: AppendEntries, current_term: Term, log: LogView) -> Reason | None:

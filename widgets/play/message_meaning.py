@@ -8,6 +8,7 @@ from collections.abc import Hashable
 
 from msgspec.structs import replace
 
+from raftcore.facts.verdicts import is_refusal
 from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVote, PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -19,7 +20,6 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.opaque_notes import is_heartbeat
-from raftcore.vocabulary.reasons import Reason
 
 REPLIES = (AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply)
 
@@ -65,20 +65,6 @@ def repeat_key(message: Message) -> Hashable:
         # The round number differs even if the same entries are sent again.
         return replace(message, round=0)
     return message
-
-
-def is_refusal(message: Message) -> bool:
-    """Whether the message is a reply that refuses a vote, entries, a snapshot or a request."""
-    match message:
-        case RequestVoteReply() | PreVoteReply():
-            return not message.vote_granted
-        case AppendEntriesReply():
-            return not message.success
-        case InstallSnapshotReply():
-            return message.reason is Reason.STALE_TERM
-        case ClientReply():
-            return message.reason is not None and not message.is_answer
-    return False
 
 
 def is_refusal_without_reason(message: Message) -> bool:

@@ -3,11 +3,11 @@
 from msgspec.structs import replace
 
 from raftcore.explain.refusal import refusal_sentence
-from raftcore.facts.verdicts import refusal_at
+from raftcore.facts.verdicts import is_refusal, refusal_at
 from raftcore.vocabulary import events
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import ClientRequest
-from widgets.play.message_meaning import is_refusal, is_refusal_without_reason
+from widgets.play.message_meaning import is_refusal_without_reason
 from widgets.views.narration.sentences.moment import EventContext, Narration
 
 

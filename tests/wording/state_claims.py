@@ -6,7 +6,8 @@ from wording.claims import Claims, listed, need
 from wording.scene import Scene, need_all, need_majority_sizes, terms
 
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply
+from raftcore.vocabulary.extension_messages import PreVote
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientReply, RequestVote
 
 claim = Claims(fault_claims.claim)
 
@@ -217,9 +218,16 @@ def refused_their_votes(scene: Scene, voters: set[str], why: str) -> None:
                 need(is_true, f"when {voter} refused, it had {terms(states[-1])}; {reasons}")
 
 
+def _offered_log_end(scene: Scene, voter: str) -> tuple[int, int]:
+    """The end of the candidate's log in its latest request. The log may have grown since."""
+    flights = scene.account.flights(scene.subject, voter, RequestVote | PreVote)
+    request = [it.message for it in flights if it.delivered <= scene.end][-1]
+    return request.last_log_term, request.last_log_index
+
+
 REFUSAL_CAUSES = {
     "later term": lambda scene, voter: voter.term > scene.me.term,
-    "up-to-date log": lambda scene, voter: voter.log_end > scene.me.log_end,
+    "up-to-date log": lambda scene, voter: voter.log_end > _offered_log_end(scene, voter.name),
     "earlier vote": lambda scene, voter: any(
         scene.has_voted(voter.name, other, voter.term)
         for other in scene.servers.keys() - {scene.subject}

@@ -1,6 +1,7 @@
 """`Story`: a run with captions, shown step by step in a lab or exported as a page."""
 
 from collections.abc import Sequence
+from math import inf
 from pathlib import Path
 
 from IPython.display import display
@@ -8,6 +9,7 @@ from IPython.display import display
 from raftcore import Cluster
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.reprs import short_repr, summary
+from raftcore.cluster.cluster import simulation_of
 from raftcore.cluster.run_switching import public_cluster
 from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run, require_run
@@ -44,7 +46,8 @@ class Story:
         title: The heading, in plain text.
         run: A cluster or a recording that has reached the last step.
         steps: One or more steps, in chronological order. By default, the lab tells the run so far
-            by itself, and stops at each election.
+            by itself, and stops at each election. For the cluster of `what_breaks`, it also stops
+            at the departures from Raft and at the harm.
 
     Raises:
         ConfigError: An argument is invalid, or a step does not fit the run.
@@ -147,10 +150,13 @@ def _steps_by_term(run: Run) -> list[Step]:
     from raftcore.fuzz.reports.terms.chapter import captions  # noqa: PLC0415
     from raftcore.fuzz.reports.terms.teller import tell_terms  # noqa: PLC0415
 
+    told = list(simulation_of(run).captions) if isinstance(run, Cluster) else []
+    told_ms = told[-1][0] if told else -inf  # The cluster may have run on since then.
     passages = captions(tell_terms(run.trace))
-    if not passages:
+    told += [(passage.at_ms, passage.text) for passage in passages if passage.at_ms > told_ms]
+    if not told:
         raise ConfigError("this run has no election yet, so there is nothing to tell; let it run")
-    return [Step(passage.at_ms, passage.text, show=("ring", "logs")) for passage in passages]
+    return [Step(at_ms, caption, show=("ring", "logs")) for at_ms, caption in told]
 
 
 def _step_problem(run: Run, step: Step, earliest_ms: float) -> str:

@@ -22,7 +22,12 @@ from raftcore.facts.rule_effects import (
 )
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
-from raftcore.vocabulary.messages import AppendEntriesReply, Envelope, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    ClientRequest,
+    Envelope,
+    RequestVoteReply,
+)
 from raftcore.vocabulary.reasons import STALE_TERM
 
 _REPLIES = (AppendEntriesReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply)
@@ -72,14 +77,20 @@ class RuleDeparture(NamedTuple):
         return [Difference(actual, expected)]
 
     def read_queue(self) -> str:
-        """The effect for the queue in which the rule has left its request, or "" if in none."""
+        """The effect for the queue in which the rule has left its request, or "" if in none.
+
+        The rule may have changed the request, as when it hands a read on as a stale one.
+        """
+        if not isinstance(self.request, ClientRequest):
+            return ""
+        number = self.request.client_id, self.request.sequence_num
         requests_by_queue = {
             READS: self.actual[READS],
             ROUND_READS: [read.request for read in self.actual.get(ROUND_READS, ())],
             EARLY_READS: self.actual.get(EARLY_READS, ()),
         }
         for queue, requests in requests_by_queue.items():
-            if self.request in requests:
+            if any((read.client_id, read.sequence_num) == number for read in requests):
                 return queue
         return ""
 

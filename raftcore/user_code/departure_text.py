@@ -66,6 +66,8 @@ class _ReadWords(NamedTuple):
     decision: str
 
 
+_HEARTBEAT_ROUND = "until a majority has answered a heartbeat, to be sure that it still leads"
+
 _READ_WORDS = {
     READS: _ReadWords(
         "answered the read immediately", "answers it immediately", "answer from its store at once"
@@ -73,12 +75,12 @@ _READ_WORDS = {
     ROUND_READS: _ReadWords(
         "made the read wait for a heartbeat",
         "makes it wait for a new heartbeat",
-        "wait until a majority has answered a heartbeat",
+        f"wait {_HEARTBEAT_ROUND}",
     ),
     EARLY_READS: _ReadWords(
         "made the read wait for a commit",
         "makes it wait for a commit",
-        "wait until it has committed an entry of its own term",
+        f"wait until it has committed an entry of its own term, and then {_HEARTBEAT_ROUND}",
     ),
 }
 

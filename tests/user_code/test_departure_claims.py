@@ -216,7 +216,9 @@ def is_true_in_paper(decision: str, call: Call, outcome: Outcome) -> bool:
         "reset its election timer": lambda: me.deadline_ms != before.deadline_ms,
         "let its timer run on": lambda: me.deadline_ms == before.deadline_ms,
         "answer from its store at once": lambda: request in me.reads,
-        "wait until a majority has answered a heartbeat": lambda: is_waiting(request, outcome),
+        "wait until a majority has answered a heartbeat, to be sure that it still leads": lambda: (
+            is_waiting(request, outcome)
+        ),
         "give no answer": lambda: (
             not (answer or request in me.reads or is_waiting(request, outcome))
         ),

@@ -17,7 +17,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.course.exams.situation_text import describe_situation
 from raftcore.facts.departures import RuleDeparture
-from raftcore.facts.rule_effects import LOG_TERMS, NEXT_INDEX, ROLE, Effects
+from raftcore.facts.rule_effects import LOG_TERMS, NEXT_INDEX, ROLE, TIMER, Effects
 from raftcore.fuzz.runner import replay, with_long_timeout
 from raftcore.trace.trace import Trace
 from raftcore.user_code.comparison import RuleCall
@@ -43,6 +43,7 @@ class DepartureNote(NamedTuple):
         call_count: How many calls of watched rules the run has made, this one included.
         is_detail: Whether two correct rules may differ like this, as in how far nextIndex goes
             back after a refusal.
+        is_about_timer: Whether only the election timer differs, which is never unsafe.
     """
 
     at_ms: float
@@ -53,6 +54,7 @@ class DepartureNote(NamedTuple):
     last_index: Index
     call_count: int
     is_detail: bool
+    is_about_timer: bool
 
 
 class Departures:
@@ -74,8 +76,9 @@ class Departures:
             self.all = [_place(note, cluster.trace) for note in notes]
 
     def first_of_each_rule(self) -> list[DepartureNote]:
+        """Each rule's first departure, of those that affect more than a timer if it has any."""
         first_by_rule: dict[str, DepartureNote] = {}
-        for departure in self.all:
+        for departure in sorted(self.all, key=lambda note: note.is_about_timer):
             first_by_rule.setdefault(departure.rule, departure)
         return list(first_by_rule.values())
 
@@ -87,7 +90,9 @@ class Departures:
             return replay(self._scenario, rulebook, harm.property, harm.at_ms) is not None
 
         position = bisect_left(self.all, True, key=has_harm_after)
-        return self.all[position] if position < len(self.all) else None
+        if position == len(self.all) or self.all[position].is_about_timer:
+            return None  # A timer only sets the scene for an unsafe step.
+        return self.all[position]
 
 
 class _Watcher:
@@ -144,9 +149,18 @@ class _Watcher:
             last_index = me.log.last_index
         situation = describe_situation(server, name, me, call.request)
         text = f"{situation} The changed {self._describe_rule(name)} {decisions}"
+        is_about_timer = departure.effects() == [TIMER]
         self.notes.append(
             DepartureNote(
-                at_ms, position, server, name, text, last_index, self._call_count, is_detail
+                at_ms,
+                position,
+                server,
+                name,
+                text,
+                last_index,
+                self._call_count,
+                is_detail,
+                is_about_timer,
             )
         )
 

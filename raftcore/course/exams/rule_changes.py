@@ -13,27 +13,30 @@ from raftcore._support.console import unattended
 from raftcore._support.progress_line import progress_callback
 from raftcore._support.reprs import short_repr
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.exams.departures import Departures
 from raftcore.course.exams.first_harm import until_first_harm
 from raftcore.course.exams.harm_runs import HARMS, STAGES, VISIBLE_HARMS, HarmRun
 from raftcore.course.exams.pipelining import depends_on_pipelining
+from raftcore.explain.commit import why_not_committed
+from raftcore.explain.election import why_no_leader
 from raftcore.fuzz.failure import Failure, is_endless
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
 from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.reports.counterexample import Counterexample
-from raftcore.fuzz.reports.terms.chapter import describe_logs, fill
+from raftcore.fuzz.reports.terms.chapter import captions, describe_logs, fill
 from raftcore.fuzz.reports.terms.facts import Note
 from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.fuzz.reports.terms.wording import describe_answer
 from raftcore.fuzz.runner import LINEARIZABILITY, NEED_SESSIONS, replay, with_long_timeout
 from raftcore.user_code.errors import hide_wrapper_frames
+from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
 from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.events import Completed, RoleChanged
 from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.wording import join_with_and
 
@@ -136,7 +139,7 @@ def what_breaks(rules: Rules) -> Consequence:
         if counterexample is None:
             return Consequence("no harm found", "\n".join(_no_harm_lines(search)))
         cluster = counterexample.cluster()
-        text = "\n".join(_harm_lines(counterexample, cluster, rules))
+        text = _tell_harm(counterexample, cluster, rules)
     is_stuck = counterexample.violation.property == PROGRESS
     return Consequence("stuck" if is_stuck else "unsafe", text, cluster)
 
@@ -261,8 +264,38 @@ def _config_for(rules: Rules) -> Config:
 # ---- the answer in words
 
 
-def _harm_lines(counterexample: Counterexample, cluster: Cluster, rules: Rules) -> Iterator[str]:
+def _tell_harm(counterexample: Counterexample, cluster: Cluster, rules: Rules) -> str:
+    """The answer's text. The cluster gets the same sentences, as the captions of its `Story`."""
     violation = counterexample.violation
+    is_stuck = violation.property == PROGRESS
+    if is_stuck:
+        harm = f"Stuck: {violation.sentence}."
+        end_ms = violation.at_ms - WAIT_MS + STUCK_STORY_MS
+        end = cluster.trace.position_at(end_ms)
+    else:
+        harm = f"Unsafe: {_describe_harm(violation, cluster)}."
+        end_ms = violation.at_ms
+        end = violation.evidence[-1] + 1
+    notes = _departure_notes(Departures(cluster.scenario, rules, end_ms), violation)
+    chapters = tell_terms(cluster.trace, end, inf, notes)
+    lines = [fill(harm), "", fill(_describe_setting(counterexample, cluster, rules))]
+    lines += map(str, chapters)
+    for name in _needless_changes(counterexample, rules):
+        lines.append(fill(f"This run does the same harm without the change to {name}."))
+    if is_stuck:
+        ending = _describe_standstill(cluster, end_ms)
+        harm += f" {ending}"
+        lines += [
+            fill(f"From here on, no fault occurs, and no write succeeds. {ending}"),
+            "",
+            fill(f"Nothing unsafe was found in {len(RUNS)} random runs, but that is not a proof."),
+        ]
+    told = [(passage.at_ms, passage.text) for passage in captions(chapters)]
+    simulation_of(cluster).captions = [*told, (violation.at_ms, harm)]
+    return "\n".join(lines)
+
+
+def _describe_setting(counterexample: Counterexample, cluster: Cluster, rules: Rules) -> str:
     setting = f"This run has {len(cluster.server_ids)} servers, which may time out at any time."
     if cluster.config.max_entries_per_message == 1:
         setting += " A message holds at most one entry."
@@ -271,25 +304,29 @@ def _harm_lines(counterexample: Counterexample, cluster: Cluster, rules: Rules) 
             " The run depends on pipelining: our leader advances nextIndex as soon as it sends "
             "entries. In Figure 2, it does so only after a reply, and sends lost entries again."
         )
-    is_stuck = violation.property == PROGRESS
-    if is_stuck:
-        yield fill(f"Stuck: {violation.sentence}.")
-        end_ms = violation.at_ms - WAIT_MS + STUCK_STORY_MS
-        end = cluster.trace.position_at(end_ms)
-    else:
-        yield fill(f"Unsafe: {_describe_harm(violation, cluster)}.")
-        end_ms = violation.at_ms
-        end = violation.evidence[-1] + 1
-    yield f"\n{fill(setting)}"
-    notes = _departure_notes(Departures(cluster.scenario, rules, end_ms), violation)
-    yield from map(str, tell_terms(cluster.trace, end, inf, notes))
-    for name in _needless_changes(counterexample, rules):
-        yield fill(f"This run does the same harm without the change to {name}.")
-    if is_stuck:
-        logs = describe_logs(cluster.trace.view_at(violation.at_ms))
-        yield fill(f"From here on, no fault occurs, and no write succeeds. In the end, {logs}.")
-        yield ""
-        yield fill(f"Nothing unsafe was found in {len(RUNS)} random runs, but that is not a proof.")
+    return setting
+
+
+def _describe_standstill(cluster: Cluster, told_ms: float) -> str:
+    """How a stuck run ends after `told_ms`, with the answer of Why? unless leaders come and go."""
+    view = cluster.view
+    sentences = [f"In the end, {describe_logs(view)}."]
+    wins = [event for event in cluster.trace if type(event) is RoleChanged and event.role is LEADER]
+    later_wins = [win for win in wins if win.at_ms > told_ms]
+    if not wins:
+        sentences.insert(0, "No leader is ever elected.")
+    if len(later_wins) > 1:
+        sentences.insert(0, f"{len(later_wins)} more elections are won.")
+    elif view.leader is None:
+        running = [server for server in view.servers.values() if server.alive]
+        terms = {server.current_term for server in running}
+        if len(terms) == 1 and all(server.voted_for == server.id for server in running):
+            names = join_with_and(server.id for server in running)
+            sentences.append(f"Each of {names} has voted for itself in term {min(terms)}.")
+        sentences.append(why_no_leader(view))
+    elif (leader := view.servers[view.leader]).commit_index < leader.log.last_index:
+        sentences.append(why_not_committed(view, leader.commit_index + 1, leader.id))
+    return " ".join(sentences)
 
 
 def _needless_changes(counterexample: Counterexample, rules: Rules) -> Iterator[str]:
@@ -310,8 +347,12 @@ def _departure_notes(departures: Departures, harm: Violation) -> list[Note]:
     first = departures.all[0]
     labels = dict.fromkeys(departures.first_of_each_rule(), "A later departure")
     remark = ""
+    if first.is_about_timer and not all(note.is_about_timer for note in departures.all):
+        remark = " (it affects only a timer)"
     if harm.property != PROGRESS:
         if decisive_departure := departures.decisive(harm):
+            if first.is_about_timer and first.rule == decisive_departure.rule:
+                labels = {note: labels[note] for note in labels if note.rule != first.rule}
             labels[decisive_departure] = "The departure that leads to the harm"
             if decisive_departure != first:
                 remark = " (the decisive one comes later)"
@@ -319,7 +360,7 @@ def _departure_notes(departures: Departures, harm: Violation) -> list[Note]:
         labels[departures.all[-1]] = "A later departure"
     labels[first] = f"First departure from Raft{remark}"
     return [
-        Note(departure.position, f"{labels[departure]}: {departure.text}")
+        Note(departure.at_ms, departure.position, f"{labels[departure]}: {departure.text}")
         for departure in sorted(labels, key=departures.all.index)
     ]
 

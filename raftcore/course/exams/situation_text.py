@@ -12,6 +12,7 @@ from raftcore.user_code.value_text import (
     votes_in_words,
 )
 from raftcore.vocabulary.basic_types import LEADER, ServerId
+from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -57,8 +58,11 @@ def describe_situation(server: ServerId, rule: str, me: Any, request: Any) -> st
                 f"{message_in_words(request)} from {follower}."
             )
         case ClientRequest():
-            command = short_command(request.command)
-            return f"{subject}, has {state}. It gets {command} from {request.client_id}."
+            command = request.command
+            if isinstance(command, Get):  # All reads of such a run have the same mode.
+                command = Get(command.key)
+            text = short_command(command)
+            return f"{subject}, has {state}. It gets {text} from {request.client_id}."
         case str():
             return f"{subject}, has {state}{_describe_progress(me, request)}."
     if rule == "advance_commit_index":

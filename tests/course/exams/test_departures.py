@@ -14,6 +14,7 @@ from raftcore import Cluster, RuleError, Rules
 from raftcore.course.exams.departures import DepartureNote, Departures
 from raftcore.course.exams.harm_runs import HarmRun, Stage
 from raftcore.course.exams.rule_changes import SETTINGS_BY_RULE, TEXTBOOK
+from raftcore.fuzz.reports.terms.chapter import captions
 from raftcore.fuzz.reports.terms.facts import Note
 from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.user_code.rulebook import Rulebook
@@ -221,7 +222,7 @@ def told_log_lengths(story: str, servers: tuple[str, ...]) -> dict[str, int]:
 
 
 def story_before(departure: DepartureNote, cluster: Cluster) -> str:
-    notes = [Note(departure.position, departure.text)]
+    notes = [Note(departure.at_ms, departure.position, departure.text)]
     texts = []
     for chapter in tell_terms(cluster.trace, max_commands=inf, notes=notes):
         texts += [passage.text for passage in chapter.passages]
@@ -241,6 +242,16 @@ def test_the_log_in_a_note_is_the_one_that_the_story_has_told_so_far(name: str):
             lengths.append(0)
         told_lengths = told_log_lengths(story_before(departure, cluster), cluster.server_ids)
         assert set(lengths) <= {told_lengths[departure.server]}, departure.text
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_notes_and_the_captions_around_them_are_in_the_order_of_time(name: str):
+    cluster, departures = run_with_departures(name)
+    notes = [Note(it.at_ms, it.position, it.text) for it in departures]
+    passages = captions(tell_terms(cluster.trace, max_commands=inf, notes=notes))
+    assert sum(passage.kind == "note" for passage in passages) == len(notes)
+    times = [passage.at_ms for passage in passages]
+    assert times == sorted(times)
 
 
 @pytest.mark.parametrize("name", ["counting", "old term"])

@@ -35,7 +35,7 @@ class Passage(NamedTuple):
 
     at_ms: float
     text: str
-    kind: Literal["prelude", "repair", "win", "change", "answer"] = "change"
+    kind: Literal["prelude", "repair", "win", "change", "answer", "note"] = "change"
 
 
 class Chapter(NamedTuple):
@@ -46,7 +46,7 @@ class Chapter(NamedTuple):
 
     passages: Sequence[Passage]
     logs: str
-    note: str = ""
+    note: Passage | None = None
 
     def __str__(self) -> str:
         paragraphs = [fill(" ".join(passage.text for passage in self.passages))]
@@ -56,7 +56,7 @@ class Chapter(NamedTuple):
                 logs = logs.replace("; ", f";\n{INDENT}{INDENT}")
             paragraphs.append(logs)
         if self.note:
-            paragraphs.append(fill(f"{NOTE_MARK}{self.note}"))
+            paragraphs.append(fill(f"{NOTE_MARK}{self.note.text}"))
         return "\n".join(filter(None, paragraphs))
 
 
@@ -76,11 +76,13 @@ def captions(chapters: Iterable[Chapter]) -> list[Passage]:
                 joined.append(Passage(passage.at_ms, f"{caption.text} {passage.text}", kind))
             else:
                 joined.append(passage)
+        if chapter.note:
+            joined.append(chapter.note)
     return joined
 
 
 def _continues(caption: Passage, passage: Passage) -> bool:
-    if len(caption.text) + len(passage.text) >= CAPTION_CHARACTERS:
+    if caption.kind == "note" or len(caption.text) + len(passage.text) >= CAPTION_CHARACTERS:
         return False
     is_same_moment = passage.at_ms == caption.at_ms  # Then one picture shows both.
     if caption.kind == "win":

@@ -217,6 +217,7 @@ class Answered(Struct):
 class Note(Struct):
     """A remark that stands apart from the story, after its first `position` events."""
 
+    at_ms: float
     position: int
     text: str
 

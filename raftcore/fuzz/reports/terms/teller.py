@@ -47,7 +47,7 @@ def tell_terms(
             told_logs = logs
             passages = []
         if isinstance(fact, facts.Note):
-            chapters.append(Chapter(passages, "", fact.text))
+            chapters.append(Chapter(passages, "", Passage(fact.at_ms, fact.text, "note")))
             passages = []
         elif stretch:
             clauses = [word(fact, len(view.servers), has_details) for fact in stretch.facts]

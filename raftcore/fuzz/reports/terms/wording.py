@@ -242,7 +242,8 @@ def _missed(fact: facts.Missed, size: int) -> str:
         case Reason.SERVER_DOWN:
             return f"{with_verb(names, 'is down, and misses', 'are down, and miss')} {entries}"
         case Reason.STALE_TERM:
-            verbs = "is in a later term, and refuses", "are in a later term, and refuse"
+            term = reason_phrase(fact.reason)
+            verbs = f"is in {term}, and refuses", f"are in {term}, and refuse"
             sender = "" if fact.is_topic else f" from {fact.leader}"
             return f"{with_verb(names, *verbs)} {entries}{sender}"
         case Reason.REFUSED | Reason.LOG_GAP:

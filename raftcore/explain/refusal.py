@@ -9,7 +9,8 @@
 from collections.abc import Mapping
 
 from raftcore.explain.answer import join_sentences
-from raftcore.facts.verdicts import Refusal, Request, Verdict, refusal_at, request_term
+from raftcore.facts.refusals import Refusal, refusal_at
+from raftcore.facts.verdicts import Request, Verdict, request_term
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, ServerId

@@ -16,7 +16,8 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, Address, Index, ServerId, Term
-from raftcore.vocabulary.messages import AppendEntries, Entry
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry
 from raftcore.vocabulary.reasons import Reason
 
 E = TypeVar("E", bound=ev.ServerEvent)
@@ -130,8 +131,10 @@ def step_down_at(trace: Trace, position: int) -> SteppedDown:
     is_voter = leader.id in leader.configuration.all_voters
     if not is_voter and leader.configuration_index <= leader.commit_index:
         return SteppedDown(leader.id, event.term, "removed")
-    is_rafts_timer = isinstance(step.cause, Timeout) and view.uses(*TIMER_RULES)
-    if view.config.check_quorum and not leader.node and (is_rafts_timer or not view.replaced_rules):
+    is_known = not view.replaced_rules
+    if not is_known and isinstance(step.cause, Timeout) and view.uses(*TIMER_RULES):
+        is_known = not _recent_answers(trace, position, view, leader).is_met
+    if is_known and view.config.check_quorum and not leader.node:
         return SteppedDown(leader.id, event.term, "no majority")
     return SteppedDown(leader.id, event.term, "unknown")
 
@@ -193,6 +196,18 @@ def _event_at(trace: Trace, position: int, kind: type[E]) -> tuple[E, ClusterVie
     assert isinstance(event, kind), event
     view = trace.view_after(position)
     return event, view, view.servers[event.server]
+
+
+def _recent_answers(trace: Trace, position: int, view: ClusterView, leader: ServerView) -> Tally:
+    """The leader, and those whose replies have reached it within the shortest election timeout."""
+    since_ms = trace[position].at_ms - view.config.election_timeout_ms[0]
+    names = {leader.id}
+    for event in trace[trace.position_before(since_ms) : position]:
+        if not isinstance(event, ev.MessageDelivered) or event.target != leader.id:
+            continue
+        if isinstance(event.message, AppendEntriesReply | InstallSnapshotReply):
+            names.add(event.source)
+    return tallies.tally(leader.configuration, names)
 
 
 def _refusal(step: Step) -> Reason | None:

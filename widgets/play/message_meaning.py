@@ -8,7 +8,7 @@ from collections.abc import Hashable
 
 from msgspec.structs import replace
 
-from raftcore.facts.verdicts import is_refusal
+from raftcore.facts.refusals import is_refusal
 from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVote, PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntries,

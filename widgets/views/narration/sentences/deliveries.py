@@ -223,6 +223,8 @@ def _request_arrival(event: events.MessageDelivered, context: EventContext) -> s
             and reply.reason is Reason.NOT_LEADER
         ):
             advice = f"ask {reply.leader_id}" if reply.leader_id else "try again"
+            if context.server(server).role is Role.LEADER:
+                return f"{server} leads, but tells {client} that it does not."
             return f"{server} does not lead, and tells {client} to {advice}."
     return f"{client}'s request reaches {server}."
 

@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 
 from raftcore.explain.refusal import refusal_sentence
-from raftcore.facts.verdicts import is_refusal, refusal_at
+from raftcore.facts.refusals import is_refusal, refusal_at
 from raftcore.vocabulary import events
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import ClientRequest

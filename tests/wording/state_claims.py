@@ -380,6 +380,7 @@ def another_entry_is_committed(scene: Scene, index: int, term: int, name: str) -
 
 @claim(
     "<S> (?:commits|has not committed|can't commit) entry <N>",
+    r"<S> has not committed the [^.:;]*?\(entry <N>",
     "<S> still believes that it leads, but (?:can't commit|has not committed) [^.:;]*?entry <N>",
 )
 def has_not_committed(scene: Scene, name: str, index: int) -> None:

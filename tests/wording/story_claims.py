@@ -530,14 +530,16 @@ def _tell_misses(
 ) -> None:
     """Tell that a fault of that time keeps the entries from these servers."""
     account = story.account
+    owner, _, what = what.rpartition("'s ")
     span = story.entries(what)
     parts = {}
     for name in servers:
-        flights = account.flights(None, name, AppendEntries)
+        flights = account.flights(owner or None, name, AppendEntries)
+        need(flights or not owner, f"{owner} sends {name} nothing")
         lost = [int(at) for it in flights if it.dropped < inf for at in (it.sent, it.dropped)]
         times = [*lost, *range(story.now, story.end + 1)]
         parts[f"{name} has that fault"] = [at for at in times if has_fault(name, at)]
-        sender = account.servers[story.end].get(story.subject, Server(""))
+        sender = account.servers[story.end].get(owner or story.subject, Server(""))
         meant = {(index, sender.entry(index)) for index in span if what != "entries"}
         attempts = [flight for flight in flights if meant & set(carried(flight.message).items())]
         # The leader sends an entry after its sync, so that may be a little later than the passage.
@@ -548,7 +550,7 @@ def _tell_misses(
     story.tell(parts, is_remark=True)
 
 
-ANY_ENTRIES = f"(entries(?! \\d)|{THEM[1:]}"
+ANY_ENTRIES = f"((?:S\\d+'s )?(?:entries(?! \\d)|{THEM[1:]})"
 
 
 @claim(f"(?:[Aa] cut link|[Tt]he partition) keeps {ANY_ENTRIES} from {WHOM}")

@@ -149,6 +149,8 @@ class Missed(Struct):
     is_partitioned: bool
     is_topic: bool
     """Whether the stretch is about no other entries."""
+    is_old: bool
+    """Whether a later term has been won, whose leader may have other entries at these indexes."""
 
 
 class Committed(Struct):

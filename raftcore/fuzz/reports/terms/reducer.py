@@ -196,7 +196,10 @@ class _Reducer:
     def _take_role(self, event: ev.RoleChanged) -> None:
         if self._view.servers[event.server].role is LEADER:
             outcome = outcomes.step_down_at(self._trace, self.position)
-            tells_election = self._withdraw_start_of_win(outcome.source, event.term)
+            # The start of an election can't be told after that of a later one.
+            latest = next(reversed(self._candidacies.values()), None)
+            is_latest = latest is not None and latest.server == outcome.source
+            tells_election = is_latest and self._withdraw_start_of_win(outcome.source, event.term)
             self.state(facts.SteppedDown(outcome, tells_election))
         if self.position in self._elections.candidacies:
             self._candidacies[self.position] = self._elections.candidacies[self.position]

@@ -2,7 +2,8 @@
 
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
+from math import inf
 
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.facts.logs import has_entry
@@ -27,12 +28,31 @@ class Losses:
         self._requests: dict[tuple[ServerId, Term, ServerId], list[tuple[int, bool]]] = defaultdict(
             list
         )
+        self._unhindered_ms: dict[tuple[ServerId, Index, Term], float] = {}
+        """When each entry is first sent to a follower; infinite if a message with it is lost."""
         for position, event in enumerate(trace):
             if type(event) is MessageSent and isinstance(
                 event.message, AppendEntries | InstallSnapshot
             ):
                 key = event.source, event.message.term, event.target
-                self._requests[key].append((position, event.id not in delivered_ids))
+                is_lost = event.id not in delivered_ids
+                self._requests[key].append((position, is_lost))
+                if isinstance(request := event.message, AppendEntries):
+                    for index, entry in enumerate(request.entries, request.prev_log_index + 1):
+                        self._unhindered_ms.setdefault(
+                            (event.target, index, entry.term), event.at_ms
+                        )
+                        if is_lost:
+                            self._unhindered_ms[event.target, index, entry.term] = inf
+
+    def hindered(
+        self, follower: ServerId, terms: Mapping[Index, Term], at_ms: float
+    ) -> list[Index]:
+        """These entries, but for those that have been sent by this time and always arrive."""
+        sent_ms = self._unhindered_ms
+        return [
+            index for index in terms if sent_ms.get((follower, index, terms[index]), inf) > at_ms
+        ]
 
     def is_next_lost(self, leader: ServerId, term: Term, follower: ServerId, position: int) -> bool:
         """Whether the leader sends the follower a request after this position, and that is lost."""
@@ -123,7 +143,8 @@ class Replication:
             is_partitioned = all(
                 any((self.leader in side) != (name in side) for side in sides) for name in names
             )
-            yield facts.Missed(self.leader, names, reason, lacked, is_partitioned, is_topic)
+            is_old = self.term < view.last_elected_term
+            yield facts.Missed(self.leader, names, reason, lacked, is_partitioned, is_topic, is_old)
 
     def _obstacle(
         self, view: ClusterView, server: ServerView, losses: Losses
@@ -131,10 +152,11 @@ class Replication:
         """What keeps entries from this server, and their indexes."""
         # A fault may end before it has cost a message, or may have ended since it cost one.
         if losses.is_next_lost(self.leader, self.term, server.id, self.start):
+            hindered = losses.hindered(server.id, self.offered, view.at_ms)
             if (self.leader, server.id) in view.cut_ms:
-                return Reason.LINK_CUT, self.offered
+                return Reason.LINK_CUT, hindered
             if not server.alive:
-                return Reason.SERVER_DOWN, self.offered
+                return Reason.SERVER_DOWN, hindered
         reason, indexes = self.failures.get(server.id, (None, ()))
         return Reason.LOST if reason in (Reason.SERVER_DOWN, Reason.LINK_CUT) else reason, indexes
 

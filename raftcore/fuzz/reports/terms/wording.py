@@ -237,6 +237,8 @@ def _missed(fact: facts.Missed, size: int) -> str:
     entries = _range(fact.indexes) if fact.indexes else "entries"
     if fact.is_topic:
         entries = _pronoun(fact.indexes)
+    elif fact.is_old and fact.reason is not Reason.STALE_TERM:
+        entries = f"{fact.leader}'s {entries}"
     names = fact.followers
     match fact.reason:
         case Reason.SERVER_DOWN:

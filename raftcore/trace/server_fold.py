@@ -30,7 +30,9 @@ def _started(server: ServerView, event: ev.Started) -> ServerView:
 
 def without_answers(server: ServerView, asked_ms: float | None = None) -> ServerView:
     """The server without the answers to its earlier requests for votes or pre-votes."""
-    return replace(server, asked_ms=asked_ms, cast=(), denied=Map(), replies=Map())
+    return replace(
+        server, asked_ms=asked_ms, cast=(), denied=Map(), replies=Map(), has_withdrawn=False
+    )
 
 
 def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
@@ -82,7 +84,8 @@ def _vote_counted(server: ServerView, event: ev.VoteCounted) -> ServerView:
 def _pre_vote_changed(
     server: ServerView, event: ev.PreVoteStarted | ev.PreVoteWithdrawn
 ) -> ServerView:
-    return replace(without_answers(server), leader=None, pre_votes=())
+    has_withdrawn = isinstance(event, ev.PreVoteWithdrawn)
+    return replace(without_answers(server), leader=None, pre_votes=(), has_withdrawn=has_withdrawn)
 
 
 def _entries_appended(server: ServerView, event: ev.EntriesAppended) -> ServerView:

@@ -15,6 +15,16 @@ RUNS_PER_PART = 50
 FIXED_PARTS = [*range(6), "staged"]
 """Between them, these runs have every kind of claim."""
 
+RARE_SEEDS = {
+    1020: "a rival starts its election between the winner's start and the leader's step down",
+    2313: "an election for a later term starts before the leader steps down",
+    7087: "entries are refused, and then a cut costs only heartbeats",
+    7222: "a later term refuses an entry, and then a cut costs only a heartbeat",
+    7253: "a candidate is refused, asks for pre-votes and gives way to a rival",
+    7297: "a candidate gives way to a rival long after its election",
+    7364: "an old leader's entries are lost after the new leader has copied its own",
+}
+
 CALLERS = {"__main__", "judge", "own_rules", "runs", "said", "test_sentences_are_true"}
 """The modules that make runs and ask the lab about them. All others judge."""
 
@@ -53,6 +63,12 @@ def test_no_claim_is_false_in_a_few_runs() -> None:
     findings = judged(range(16))
     assert not findings.false, findings.report()
     assert findings.met
+
+
+@pytest.mark.parametrize("seed", RARE_SEEDS)
+def test_no_claim_is_false_in_a_rare_run(seed: int) -> None:
+    findings = judged(range(seed, seed + 1))
+    assert not findings.false, f"{RARE_SEEDS[seed]}: {findings.report()}"
 
 
 @pytest.mark.slow

@@ -320,6 +320,17 @@ def votes_may_come_too_late(scene: Scene, vote_ms: int, timeout_ms: int) -> None
     need(vote_ms >= timeout_ms == round(shortest_ms), f"the timeout is {shortest_ms} ms")
 
 
+@claim("A vote needs a sync, but the shortest election timeout is <N> ms, so ")
+def syncs_may_outlast_elections(scene: Scene, timeout_ms: int) -> None:
+    config = scene.account.configs[scene.end]
+    shortest_ms = config.election_timeout_ms[0]
+    need(timeout_ms == round(shortest_ms), f"the timeout is {shortest_ms} ms")
+    changes = [it for name in scene.servers for it in scene.account.events(ev.DiskChanged, name)]
+    sync_ms = {it.server: it.disk.sync_ms for at, it in changes if at <= scene.end}
+    slowest_ms = max(sync_ms.get(name) or config.sync_ms for name in scene.servers)
+    need(slowest_ms >= shortest_ms, f"the slowest sync takes {slowest_ms} ms")
+
+
 # ---- entries
 
 

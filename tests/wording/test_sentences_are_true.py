@@ -23,6 +23,7 @@ RARE_SEEDS = {
     7253: "a candidate is refused, asks for pre-votes and gives way to a rival",
     7297: "a candidate gives way to a rival long after its election",
     7364: "an old leader's entries are lost after the new leader has copied its own",
+    20273: "a duplicated pre-vote is on its way while the refusal of the vote waits for a sync",
 }
 
 CALLERS = {"__main__", "judge", "own_rules", "runs", "said", "test_sentences_are_true"}

@@ -327,7 +327,8 @@ def _process_changes(server: Server, event: Any, position: int) -> dict[str, Any
             changes = _rewritten(server, event.kept_index, event.entries)
             index = event.snapshot_index
             changes |= {"commit": index, "applied": index, "term": event.current_term}
-            changes["is_syncing"] = server.is_syncing  # It writes its files again, if it has any.
+            # It writes its files again, if it has any. In term 0, it has never written one.
+            changes["is_syncing"] = server.is_syncing and event.current_term > 0
             return changes | {"up": True, "role": "follower", "since": position}
     return {}
 

@@ -1,6 +1,7 @@
 """What a text is about: a span of a run, and what the text has said so far."""
 
 from collections.abc import Callable, Collection
+from math import inf
 from typing import Any
 
 from wording.account import Account, Flight, Server
@@ -106,7 +107,11 @@ class Scene:
         if not any(it.message.term == term and it.delivered <= self.end for it in requests):
             return False
         replies = account.vote_replies(candidate, term)
-        answers = [it.message.vote_granted for it in replies if it.source == voter]
+        # A crash may undo a vote that waits for its sync, so later answers say nothing about it.
+        stop = min((at for at in account.stops(voter) if at > self.end), default=inf)
+        answers = [
+            it.message.vote_granted for it in replies if it.source == voter and it.sent < stop
+        ]
         return any(answers) or not answers
 
     def _syncs(self, name: str) -> list[ev.Synced]:

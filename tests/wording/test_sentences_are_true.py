@@ -16,6 +16,8 @@ FIXED_PARTS = [*range(6), "staged"]
 """Between them, these runs have every kind of claim."""
 
 RARE_SEEDS = {
+    100208: "a server restarts with an empty disk, and refuses a vote at once",
+    100388: "a voter refuses a rival while its vote waits for a sync",
     1020: "a rival starts its election between the winner's start and the leader's step down",
     2313: "an election for a later term starts before the leader steps down",
     7087: "entries are refused, and then a cut costs only heartbeats",

@@ -53,12 +53,15 @@ def made() -> Cluster:
     return cluster
 
 
-def moments(way: Callable[[Cluster], object]) -> list[int]:
+def all_moments(way: Callable[[Cluster], object]) -> list[int]:
     """The lines at which to interrupt, the same in every run of the test."""
     cluster = made()
     lines = lines_of(lambda: way(cluster))
-    chosen_lines = sorted(Random(lines).sample(range(1, lines), min(MOMENTS, lines - 1)))
-    return sample(chosen_lines, every=5, start=2)
+    return sorted(Random(lines).sample(range(1, lines), min(MOMENTS, lines - 1)))
+
+
+def moments(way: Callable[[Cluster], object]) -> list[int]:
+    return sample(all_moments(way), every=5, start=2)
 
 
 def is_begun_by(cluster: Cluster, whole: Cluster) -> bool:
@@ -85,8 +88,7 @@ def test_an_interrupted_run_equals_its_scenario(way: Callable[[Cluster], object]
 def test_after_an_exception_a_run_refuses_to_continue_or_equals_its_scenario(
     way: Callable[[Cluster], object],
 ):
-    refused = 0
-    for line in moments(way):
+    def is_refused_after(line: int) -> bool:
         cluster = made()
         restored = handler(signal.SIGINT, signal.default_int_handler)  # any line may fail
         with restored, pytest.raises(MemoryError), at_line(line, fail):
@@ -95,12 +97,16 @@ def test_after_an_exception_a_run_refuses_to_continue_or_equals_its_scenario(
             cluster.run_for(50)
             way(cluster)
         except IncompleteStepError:
-            refused += 1
             assert is_begun_by(cluster, cluster.fork()), f"broken off at line {line}"
-        else:
-            assert is_repeatable(cluster), f"broken off at line {line}"
-            assert len(cluster.recording.events) == len(cluster.trace)
-    assert refused or way is WAYS["a fork"]
+            return True
+        assert is_repeatable(cluster), f"broken off at line {line}"
+        assert len(cluster.recording.events) == len(cluster.trace)
+        return False
+
+    refusals = [is_refused_after(line) for line in moments(way)]
+    if not any(refusals) and way is not WAYS["a fork"]:
+        # The sample changes with every line of the product, and may miss the simulation's steps.
+        assert any(is_refused_after(line) for line in all_moments(way))
 
 
 @needs_posix("SIGALRM")

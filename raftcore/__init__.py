@@ -5,7 +5,7 @@ and the messages of Figure 2. Its packages form these groups:
 
 - Raft (core): vocabulary, consensus, storage, statemachine, server
 - Simulation and data (core): cluster, actions, trace, recording, recipes, staging
-- Checking (core): checks, explain, fuzz, bugs, user_code
+- Checking (core): checks, facts, explain, fuzz, bugs, user_code
 - Your own Raft (optional): nodes, conformance
 - Course (optional): course
 - Extras (optional, fixes only): live, study, modelcheck

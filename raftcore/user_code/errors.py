@@ -67,7 +67,7 @@ def error_at(sentence: str, place: str) -> RuleError:
 
 
 def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
-    """The line that a rule is executing; "" if none is known.
+    """The line that a rule is executing, and the user's lines that led to it; "" if unknown.
 
     `frames` is the stack of the rule's thread, innermost first, and `code` is the rule's code.
     While the guard validates what the rule has done, the rule has no frame. The result is then the
@@ -79,10 +79,10 @@ def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
     if not user_frames:  # the rule may be part of raftcore, as a planted bug is
         user_frames = [frame for frame in inner_frames if frame.f_code is code]
     if user_frames:
-        running_code = user_frames[0].f_code
         # the jump at the end of a loop may have no line
-        line = user_frames[0].f_lineno or running_code.co_firstlineno
-        return line_of(running_code.co_filename, line)
+        return _call_chain(
+            [(frame.f_code, frame.f_lineno or frame.f_code.co_firstlineno) for frame in user_frames]
+        )
     if code and is_user_code(code.co_filename):
         return line_of(code.co_filename, code.co_firstlineno)
     return ""
@@ -98,7 +98,7 @@ The line of a decorator's wrapper may be on the stack a few times without any re
 """
 
 MAX_CALLS = 8
-"""The maximum number of lines that the error of a node names."""
+"""The maximum number of lines that an error names."""
 
 
 class ForwardedError(RuleError):
@@ -132,7 +132,7 @@ def raised_error(name: str, error: BaseException, *, is_node: bool = False) -> R
         class_name = text.removeprefix(FROZEN_ERROR_PREFIX).strip("'")
         description = f"changed a field of {class_name}, which is read-only"
     line = line_of(code.co_filename, frame.tb_lineno)
-    place = _call_chain(rule_trace, frame) if is_node else line
+    place = _raising_place(rule_trace, frame) if is_node else line
     failure = error_at(f"{name} {description}", place)
     if place:
         failure.line = line
@@ -144,22 +144,31 @@ def raised_error(name: str, error: BaseException, *, is_node: bool = False) -> R
     return failure.with_traceback(shortened_traceback(rule_trace))
 
 
-def _call_chain(trace: TracebackType, last_frame: TracebackType) -> str:
+def _raising_place(trace: TracebackType, last_frame: TracebackType) -> str:
     """The line of `last_frame` and the user's lines that led to it, innermost first.
 
     Returns "" if that line is in raftcore itself, as when a method has the wrong parameters.
     """
-    file = last_frame.tb_frame.f_code.co_filename
-    if file.startswith(PACKAGE_DIR):
+    if last_frame.tb_frame.f_code.co_filename.startswith(PACKAGE_DIR):
         return ""
-    places = [line_of(file, last_frame.tb_lineno)]
-    for frame in reversed([*takewhile(lambda frame: frame is not last_frame, frames_of(trace))]):
-        code = frame.tb_frame.f_code
-        line = frame.tb_lineno
-        if is_user_code(code.co_filename):
-            place = f"line {line}" if code.co_filename == file else line_of(code.co_filename, line)
-            places.append(f"{code.co_name} in {place}")
-            file = code.co_filename
+    callers = [
+        frame
+        for frame in takewhile(lambda frame: frame is not last_frame, frames_of(trace))
+        if is_user_code(frame.tb_frame.f_code.co_filename)
+    ]
+    frames = [last_frame, *reversed(callers)]
+    return _call_chain([(frame.tb_frame.f_code, frame.tb_lineno) for frame in frames])
+
+
+def _call_chain(lines: list[tuple[CodeType, int]]) -> str:
+    """The place of the first of these lines, and the others as its callers."""
+    (code, line), *callers = lines
+    file = code.co_filename
+    places = [line_of(file, line)]
+    for code, line in callers:
+        place = f"line {line}" if code.co_filename == file else line_of(code.co_filename, line)
+        places.append(f"{code.co_name} in {place}")
+        file = code.co_filename
     if len(places) > MAX_CALLS:
         places = [*places[: MAX_CALLS - 2], "…", places[-1]]
     return ", called from ".join(places)

@@ -27,7 +27,6 @@ from raftcore.user_code.errors import (
     rule_error,
     rule_title,
     rule_wrapper,
-    safe_repr,
 )
 from raftcore.user_code.inferred_events import (
     emit_inferred_events,
@@ -36,6 +35,7 @@ from raftcore.user_code.inferred_events import (
 )
 from raftcore.user_code.state_writes import InvalidWrite, StateWrites, invalid_name
 from raftcore.user_code.type_checks import WrongValue, type_check
+from raftcore.user_code.value_text import as_code
 from raftcore.vocabulary.basic_types import LEADER, Address, Index, Role
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import AnyEvent
@@ -164,7 +164,7 @@ def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], A
         else:
             requirement = str(mismatch)
         raise rule_error(
-            f"{rule_title(name, rule)} returned {safe_repr(answer)}; {requirement}", rule
+            f"{rule_title(name, rule)} returned {as_code(answer)}; {requirement}", rule
         )
 
     return check_result
@@ -212,16 +212,17 @@ def _flaws_emitted(me: NodeState, event_count: int, outbox_length: int) -> Itera
     """Yield the flaws of the events and messages that the rule added after these counts."""
     for event in me.events[event_count:]:
         if mismatch := _check_event(event):
-            yield f"produced {safe_repr(event)}; {mismatch}"
+            yield f"produced {as_code(event)}; {mismatch}"
         elif event.at_ms != me.now_ms:
-            yield f"produced {safe_repr(event)}; its at_ms must be me.now_ms"
+            at_ms = as_code(event.at_ms)
+            yield f"produced {as_code(event)} at {at_ms} ms; its at_ms must be me.now_ms"
     for envelope in me.outbox[outbox_length:]:
         if type(envelope) is not tuple or len(envelope) != 2:
-            yield f"put {safe_repr(envelope)} into me.outbox; use me.send(target, message)"
+            yield f"put {as_code(envelope)} into me.outbox; use me.send(target, message)"
             return
         target, message = envelope
         if flaw := _check_address(target) or _flaw_of_message(me, target, message):
-            yield f"produced {safe_repr(message)} to {safe_repr(target)}; {flaw}"
+            yield f"produced {as_code(message)} to {as_code(target)}; {flaw}"
 
 
 def _flaw_of_message(me: NodeState, target: Address, message: Any) -> str:

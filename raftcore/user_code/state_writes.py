@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import STATE_FIELDS, NodeState
-from raftcore.user_code.errors import safe_repr
 from raftcore.user_code.type_checks import WrongField, type_check
+from raftcore.user_code.value_text import as_code
 from raftcore.vocabulary.basic_types import Index, is_server_name
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot, is_snapshot_data
@@ -96,7 +96,7 @@ class StateWrites:
             READ_ONLY_FIELDS, self._read_only, _read_only_values(me), strict=True
         ):
             if old_value is not new_value:
-                flaw = f"wrote me.{name} = {safe_repr(new_value)}; rules must not write it"
+                flaw = f"wrote me.{name} = {as_code(new_value)}; rules must not write it"
                 return InvalidWrite(flaw, name)
         for name, old_value, new_value in zip(
             _WRITABLE_FIELDS, self._writable, _writable_values(me), strict=True
@@ -130,8 +130,8 @@ def invalid_name(me: NodeState) -> InvalidWrite | None:
         for name in names:
             if name is not None and not is_server_name(name):
                 flaw = (
-                    f"wrote me.{field} = {safe_repr(getattr(me, field))}; "
-                    f"{safe_repr(name)} is not a server's name, such as {me.id!r}"
+                    f"wrote me.{field} = {as_code(getattr(me, field))}; "
+                    f"{as_code(name)} is not a server's name, such as {me.id!r}"
                 )
                 return InvalidWrite(flaw, field)
     return None
@@ -146,7 +146,7 @@ def _flaw_of_field(me: NodeState, name: str, old_value: Any, new_value: Any) -> 
     if name == "progress" and type(new_value) is dict:
         for follower, progress in new_value.items():
             if problem := _flaw_of_follower(progress, me.log.last_index):
-                return f"wrote into me.progress[{safe_repr(follower)}]: {problem}"
+                return f"wrote into me.progress[{as_code(follower)}]: {problem}"
         return str(mismatch) if mismatch else ""
     if not mismatch and isinstance(new_value, Snapshot):
         return _flaw_of_snapshot(name, new_value, me.log.last_index)
@@ -156,7 +156,7 @@ def _flaw_of_field(me: NodeState, name: str, old_value: Any, new_value: Any) -> 
         return f"installed an invalid snapshot: {mismatch}"
     if isinstance(mismatch, WrongField):
         return f"wrote into me.{name}: {mismatch}"
-    return f"wrote me.{name} = {safe_repr(new_value)}; {mismatch}"
+    return f"wrote me.{name} = {as_code(new_value)}; {mismatch}"
 
 
 def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
@@ -210,5 +210,5 @@ def _flaw_of_log(me: NodeState, written_from: Index, received_entries: tuple[Ent
     check_entry = type_check(Entry)
     for entry in written_entries:
         if flaw := check_entry(entry):
-            return f"wrote {safe_repr(entry)} into me.log; {flaw}"
+            return f"wrote {as_code(entry)} into me.log; {flaw}"
     return ""

@@ -17,7 +17,7 @@ from typing import Any, Literal, TypeAlias, Union, get_args, get_origin, get_typ
 
 from msgspec import Struct
 
-from raftcore.user_code.errors import safe_repr
+from raftcore.user_code.value_text import as_code
 from raftcore.vocabulary.basic_types import is_client_name, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT
 
@@ -192,7 +192,7 @@ def _container_check(kind: Any, origin: type) -> TypeCheck:
             return mismatch
         for item in checked_items(value):
             if flaw := check_part(item):
-                return WrongItem(safe_repr(item), flaw)
+                return WrongItem(as_code(item), flaw)
         return None
 
     return check
@@ -245,7 +245,7 @@ def _struct_check(kind: type[Struct]) -> TypeCheck:
             )
         for name, check_part in part_checks:
             if flaw := check_part(getattr(value, name)):
-                value_text = safe_repr(getattr(value, name))
+                value_text = as_code(getattr(value, name))
                 return WrongField(name, value_text, flaw)
         return None
 

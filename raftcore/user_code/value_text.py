@@ -1,4 +1,4 @@
-"""Shows a value in a report about a custom rule: as code, or in words.
+"""Shows a value in a report or an error about a user's code: as code, or in words.
 
 No text has raw bytes, and none has the time of an entry.
 """
@@ -15,6 +15,7 @@ from msgspec.structs import fields
 
 from raftcore.checks.format import describe_entry
 from raftcore.consensus.leader_state import PendingRead
+from raftcore.consensus.state import NodeState
 from raftcore.statemachine.command_text import format_command
 from raftcore.user_code.errors import safe_repr
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
@@ -41,27 +42,51 @@ from raftcore.vocabulary.wording import (
 MAX_ITEMS = 8
 MAX_VALUE_LENGTH = 60
 
-_COLLECTIONS = (list, tuple, set, frozenset, dict)
+MAX_DEPTH = 5
+
+_LITERALS = (list, tuple, set, dict)
+_COLLECTIONS = (*_LITERALS, frozenset)
+
+_DECIDING_FIELDS = ("offset", "done", "installed", "ok")
+"""The fields that say as much at their defaults as with any other value."""
 
 # ---- as code
 
 
-def as_code(value: Any) -> str:
-    """A value as a student would write it, without the fields that are at their defaults.
+def as_code(value: Any, depth: int = 0) -> str:
+    """Any value as a student would write it, with only the `shown_fields` of a struct.
 
     >>> as_code((RequestVoteReply(2, "S1", True), Entry(3, at_ms=12.5)))
     "(RequestVoteReply(term=2, voter_id='S1', vote_granted=True), Entry(term=3))"
+    >>> as_code([frozenset({"S1"}), bytearray(b"abc"), 1 / 3])
+    "[frozenset({'S1'}), bytearray(<3 bytes>), 0.3]"
     """
+    if depth > MAX_DEPTH:  # a value may contain itself
+        return "…"
+    show = partial(as_code, depth=depth + 1)
+    kind = type(value)
     if isinstance(value, Struct):
-        field_texts = (
-            f"{field.name}={as_code(getattr(value, field.name))}"
-            for field in fields(value)
-            if field.name != "at_ms" and getattr(value, field.name) != field.default
-        )
-        return safe_repr(f"{type(value).__name__}({', '.join(field_texts)})", show=str)
+        field_texts = (f"{name}={show(part)}" for name, part in shown_fields(value).items())
+        return safe_repr(f"{kind.__name__}({', '.join(field_texts)})", show=str)
     if isinstance(value, (*_COLLECTIONS, deque)):
-        return safe_repr(_collection_text(value, as_code), show=str)
-    return as_short_code(round(value, 1) if type(value) is float else value) or safe_repr(value)
+        text = _collection_text(value, show)
+        # An error may be about the type, so a frozenset must not look like a set.
+        return safe_repr(text if kind in _LITERALS else f"{kind.__name__}({text})", show=str)
+    return as_short_code(value) or safe_repr(value)
+
+
+def shown_fields(struct: Struct) -> dict[str, Any]:
+    """The fields of a struct, without its time and the optional ones that are not in use."""
+    values = {}
+    for field in fields(struct):
+        value = getattr(struct, field.name)
+        is_default = type(value) is type(field.default) and value == field.default
+        # The lab gives negative numbers to the requests that are not part of a session.
+        is_unnumbered = field.name == "sequence_num" and type(value) is int and value < 0
+        is_unused = is_unnumbered or (is_default and field.name not in _DECIDING_FIELDS)
+        if field.name != "at_ms" and not is_unused:
+            values[field.name] = value
+    return values
 
 
 def as_short_code(value: Any, depth: int = 0) -> str:
@@ -71,10 +96,16 @@ def as_short_code(value: Any, depth: int = 0) -> str:
     ("{'S1', 'S2'}", '(<term 3>,)', '')
     """
     kind = type(value)
-    if kind in (bool, int, float, str, NoneType):
+    if kind in (bool, int, str, NoneType):
         return shortened(repr(value), MAX_VALUE_LENGTH)
-    if kind in (bytes, bytearray):
+    if kind is float:
+        return repr(round(value, 1))
+    if kind is bytes:
         return f"<{counted(len(value), 'byte')}>"
+    if kind is bytearray:
+        return f"bytearray(<{counted(len(value), 'byte')}>)"
+    if kind is NodeState:
+        return "me"
     if issubclass(kind, Enum):
         return str(value.name)
     if kind is Entry:

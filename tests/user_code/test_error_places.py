@@ -105,8 +105,9 @@ def test_other_errors_are_not_taken_for_a_changed_message(kind: type[Exception],
 # ---- a rule that is still running
 
 
-def test_a_running_rule_is_at_its_innermost_line() -> None:
-    assert guard(descend, RECURSIVE_CALLS, partial(look, descend.__code__)) == place(look, 1)
+def test_a_running_rule_is_at_its_innermost_line_and_names_its_callers() -> None:
+    caller = f"call in line {call.__code__.co_firstlineno + 1}"
+    assert guard(call, look, call.__code__) == f"{place(look, 1)}, called from {caller}"
 
 
 def test_a_rule_that_has_called_a_library_is_at_that_call() -> None:

@@ -107,7 +107,7 @@ NO_CHUNK = "chunk of me.snapshot … done"
         ),
         (
             lambda me, _follower: me.emit(Paused(5.0, "S1")),
-            "produced Paused(at_ms=5.0, server='S1'); its at_ms must be me.now_ms",
+            "produced Paused(server='S1') at 5.0 ms; its at_ms must be me.now_ms",
         ),
         (
             lambda me, _follower: me.emit(RoleChanged(NOW_MS, "S1", LEADER, None)),

@@ -69,7 +69,9 @@ def test_the_error_names_the_line_of_the_loop_also_in_a_helper() -> None:
     with pytest.raises(RuleError) as caught:
         timeout.limited(lambda: count_for_ever(), 0.1, "a rule")()  # noqa: PLW0108  it is the rule
     loop = count_for_ever.__code__.co_firstlineno + 2
-    assert caught.value.place in [f"line {line} of {__file__}" for line in (loop, loop + 1)]
+    place, _, caller = caught.value.place.partition(", called from ")
+    assert caller.startswith("<lambda> in line ")
+    assert place in [f"line {line} of {__file__}" for line in (loop, loop + 1)]
 
 
 def test_a_rule_that_catches_its_timeout_and_returns_still_fails() -> None:

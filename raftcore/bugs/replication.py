@@ -75,7 +75,7 @@ def obey_stale_refusals(me: NodeState, reply: AppendEntriesReply) -> None:
         and progress.state is not SNAPSHOT
     ):
         # wrong: the logs match up to matchIndex, so the refusal is stale
-        progress.probe_from(max(replication.backtrack(me.log, reply), 1))
+        progress.probe_from(max(replication.backtrack(me, reply), 1))
         me.emit_progress(reply.follower_id)
 
 

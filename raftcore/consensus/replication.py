@@ -1,9 +1,9 @@
 """Log replication (§5.3) and the commitment rule (§5.4.2).
 
 A leader probes with one message at a time until it knows where a follower's log agrees with its
-own; each refusal skips a whole conflicting term. After that it pipelines. Each reply carries
-everything needed to interpret it, so late, repeated and reordered replies do no harm. A reply
-counts only in the term of its request.
+own; each refusal takes it back one entry, or a whole term with `fast_backtracking`. After that it
+pipelines. Each reply carries everything needed to interpret it, so late, repeated and reordered
+replies do no harm. A reply counts only in the term of its request.
 
 A leader numbers its heartbeats in rounds. Each request carries the latest number, and the reply
 repeats it, so the leader can tell roughly when the request was sent.
@@ -11,7 +11,6 @@ repeats it, so the leader can tell roughly when the request was sent.
 
 from raftcore.consensus.base_state import refuse
 from raftcore.consensus.extensions.snapshots import send_chunk, start_install_snapshot
-from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import LEADER, PROBE, REPLICATE, SNAPSHOT, Index, ServerId
@@ -177,15 +176,17 @@ def handle_refusal(me: NodeState, progress: Progress, reply: AppendEntriesReply)
             return
         progress.forget_match()
     # Go back at least to the refused index, but not into entries that are known to match.
-    retry_from = max(progress.match_index + 1, min(backtrack(me.log, reply), reply.prev_log_index))
+    retry_from = max(progress.match_index + 1, min(backtrack(me, reply), reply.prev_log_index))
     if retry_from < progress.next_index:
         progress.probe_from(retry_from)
         me.emit_progress(reply.follower_id)
 
 
-def backtrack(log: Log, reply: AppendEntriesReply) -> Index:
-    """The index to try next after a refusal; one step skips a whole term (end of §5.3)."""
-    last_of_term = log.last_index_of(reply.conflict_term)
+def backtrack(me: NodeState, reply: AppendEntriesReply) -> Index:
+    """The nextIndex after a refusal: one entry back (Figure 2), or a whole term (end of §5.3)."""
+    if not me.config.fast_backtracking:
+        return reply.prev_log_index  # the request was sent with nextIndex = prevLogIndex + 1
+    last_of_term = me.log.last_index_of(reply.conflict_term)
     return last_of_term + 1 if last_of_term else reply.conflict_index
 
 

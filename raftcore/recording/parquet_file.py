@@ -39,7 +39,7 @@ from raftcore.vocabulary.migrations.recordings import (
 from raftcore.vocabulary.scenario import Scenario, check_scenario, listed_settings
 
 FORMAT = "raftlab recording"
-VERSION = 11
+VERSION = 12
 
 PARQUET = b"PAR1"
 _HEADER = b"raftlab"

@@ -72,7 +72,13 @@ def lose_links(
     cluster = Cluster(
         5,
         seed,
-        replace(FIGURE_2, pre_vote=pre_vote, leader_guard=pre_vote, check_quorum=check_quorum),
+        replace(
+            FIGURE_2,
+            pre_vote=pre_vote,
+            leader_guard=pre_vote,
+            check_quorum=check_quorum,
+            fast_backtracking=True,
+        ),
     )
     shortest, longest = cluster.config.election_timeout_ms
     # Let the intended leader's timer run out first, so that it wins the first election.

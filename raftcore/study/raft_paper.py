@@ -68,7 +68,7 @@ FIGURE_16 = lines_from(
 Each line has 1,000 elections, but 150–150 has 100.
 """
 
-PAPER_NETWORK = replace(FIGURE_2, delay_ms=(1.0, 5.0), sync_ms=0.0)
+PAPER_NETWORK = replace(FIGURE_2, delay_ms=(1.0, 5.0), sync_ms=0.0, fast_backtracking=True)
 """The paper gives no one-way latency.
 
 With 1 to 5 ms, the results are closest to those of Figure 16.
@@ -176,7 +176,9 @@ def downtime(run: Run) -> dict[str, Value]:
 
 # ---- Figure 7
 
-CALM = replace(FIGURE_2, election_timeout_ms=(5_000.0, 10_000.0), heartbeat_ms=4_000.0)
+CALM = replace(
+    FIGURE_2, election_timeout_ms=(5_000.0, 10_000.0), heartbeat_ms=4_000.0, fast_backtracking=True
+)
 """Such long timeouts that no other server becomes a candidate, and no heartbeat is counted."""
 
 

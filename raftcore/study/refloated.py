@@ -50,7 +50,7 @@ REFLOATED = lines_from(
 """
 
 
-NETWORK = replace(FIGURE_2, sync_ms=0.0, **normal(5, 3))
+NETWORK = replace(FIGURE_2, sync_ms=0.0, fast_backtracking=True, **normal(5, 3))
 """Delays are normally distributed, with mean 5 ms and deviation 3 ms; disks take no time."""
 
 SHORT_MS = 23.0

@@ -27,7 +27,7 @@ from raftcore.vocabulary.actions import (
     given_fields,
 )
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
-from raftcore.vocabulary.config import Config, check_config
+from raftcore.vocabulary.config import Config, check_config, remembering
 from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.file_sizes import check_file_size
@@ -442,6 +442,8 @@ def _read(text: bytes, name: str) -> Scenario:
 def _with_default_settings(scenario: Scenario, listed_names: Collection[str]) -> Scenario:
     """Give the settings that a handwritten file leaves out the same defaults as `Config` does."""
     if len(listed_names) == len(Config.__struct_fields__):
+        # The file gives this setting, so it also holds in the code of a question or a challenge.
+        remembering(scenario.config, ["fast_backtracking"])
         return scenario
     settings = {name: getattr(scenario.config, name) for name in listed_names}
     return replace(scenario, config=Config(**settings))
@@ -463,7 +465,7 @@ def listed_settings(text: bytes) -> Collection[str]:
 
 
 FORMAT = "raftlab scenario"
-VERSION = 4
+VERSION = 5
 
 
 class _FileHeader(Struct):

@@ -8,7 +8,6 @@ from helpers.raft_network import RaftNetwork, network_led_by_s1
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftcore.consensus.log import Log
 from raftcore.consensus.node_io import ProposalBatch, Saved
 from raftcore.consensus.replication import backtrack
 from raftcore.vocabulary.commands import Set
@@ -99,7 +98,8 @@ def test_refusal_names_the_conflicting_term_and_its_first_index(
     assert answer.reason is (
         Reason.LOG_GAP if asked[0] > len(follower.split()) else Reason.LOG_CONFLICT
     )
-    assert backtrack(Log(log_of(LEADER)), answer) == next_index
+    leader = RaftNetwork(3, logs={"S2": LEADER}, term=8).state("S2")
+    assert backtrack(leader, answer) == next_index
 
 
 # ---- commitment

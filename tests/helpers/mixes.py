@@ -78,6 +78,7 @@ _SETTING_VALUES = {
     "client_retry_ms": [100],
     "client_limit_ms": [400, 1_500],
     "no_op": [False],
+    "fast_backtracking": [False],
     "commands": [[add]],
     "rules": [bug.rules for bug in PLANTED_BUGS.values()],
     "checks": ["full"],

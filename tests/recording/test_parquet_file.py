@@ -170,15 +170,15 @@ def test_other_parquet_files_are_refused(tmp_path):
 
 
 def test_a_file_of_a_newer_version_is_refused(good, tmp_path):
-    error = refused(tmp_path / "run.parquet", forged(good, version=12, new_field="?"))
-    assert error == Mentions("version 12 … version 11 … newer lab")
+    error = refused(tmp_path / "run.parquet", forged(good, version=13, new_field="?"))
+    assert error == Mentions("version 13 … version 12 … newer lab")
 
 
 @pytest.mark.parametrize("version, reader", [(2, "no release"), (3, "0.3.0"), (6, "0.3.0")])
 def test_an_older_file_is_left_untouched_and_its_reader_is_named(good, tmp_path, version, reader):
     path = tmp_path / "run.parquet"
     data = forged(good, version=version)
-    assert refused(path, data) == Mentions(f"version {version} … version 11 … {reader}")
+    assert refused(path, data) == Mentions(f"version {version} … version 12 … {reader}")
     assert path.read_bytes() == data
 
 

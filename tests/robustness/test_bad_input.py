@@ -437,6 +437,11 @@ UNMADE: dict[str, tuple[Callable[[], object], type[RaftLabError], str]] = {
         ConfigError,
         r"must be a Config, for example Config\(",
     ),
+    "backtracking by name": (
+        lambda: Cluster(3, fast_backtracking="one entry"),
+        ConfigError,
+        "fast_backtracking='one entry' must be True or False",
+    ),
     "no config": (
         lambda: Cluster(3, config={"heartbeat_ms": 5}),
         ConfigError,

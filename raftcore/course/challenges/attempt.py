@@ -26,6 +26,7 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Action, SetLink
 from raftcore.vocabulary.events import Acted, Event, MessageDelivered
 from raftcore.vocabulary.migrations.scenarios import without_any_pins
+from raftcore.vocabulary.migrations.tasks import as_saved
 from raftcore.vocabulary.scenario import Scenario, gesture_numbers
 
 
@@ -238,7 +239,7 @@ def is_other_direction(first: Action, second: Action) -> bool:
 
 def why_other_start(start: Start, scenario: Scenario) -> str:
     """Why a run with this scenario did not begin as the challenge does; "" if it did."""
-    expected_scenario = without_any_pins(start.scenario)
+    expected_scenario = without_any_pins(as_saved(start.scenario, scenario))
     scenario = without_any_pins(scenario)
     for field in ("size", "seed", "config", "rules", "logs", "term", "application"):
         if getattr(expected_scenario, field) != getattr(scenario, field):

@@ -41,7 +41,12 @@ from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.wording import join_with_and
 
 TEXTBOOK = FIGURE_2.replace(
-    no_op=False, reads="log", delay_ms=10, client_retry_ms=500, client_limit_ms=400
+    no_op=False,
+    reads="log",
+    delay_ms=10,
+    client_retry_ms=500,
+    client_limit_ms=400,
+    fast_backtracking=True,
 )
 """Logs hold only commands, as in the paper's figures. A client gives up before it would retry."""
 

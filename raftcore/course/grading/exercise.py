@@ -19,12 +19,13 @@ from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.vocabulary.config import FIGURE_2, Config, check_config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly
+from raftcore.vocabulary.migrations.tasks import config_of_1_x
 from raftcore.vocabulary.validation import as_list
 
 Settings = TypeVar("Settings", Config, FaultMix)
 
-PLAIN = replace(FIGURE_2, client_sessions=True)
-"""Figure 2, and client sessions, without which a repeated command is applied twice."""
+PLAIN = replace(FIGURE_2, client_sessions=True, fast_backtracking=True)
+"""Figure 2 with fast backtracking, and sessions, so that a repeated command is applied once."""
 
 PLAIN_FAULTS = FaultMix.only([
     "links", "crashes", "pauses", "timeouts", "partitions", "leader_faults", "messages", "timers",
@@ -165,7 +166,8 @@ class Exercise(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         force_setattr(self, "variations", tuple(self.variations))
         force_setattr(self, "explained_fields", tuple(self.explained_fields))
         needs = SUITABLE[self.rule]
-        force_setattr(self, "config", _with_enabled(check_config(self.config), needs.settings))
+        config = config_of_1_x(check_config(self.config))
+        force_setattr(self, "config", _with_enabled(config, needs.settings))
         force_setattr(self, "faults", _with_enabled(self.faults, dict.fromkeys(needs.faults, 1)))
 
     def __repr__(self) -> str:

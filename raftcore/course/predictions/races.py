@@ -41,6 +41,7 @@ FREE_SETTINGS = {
     "max_bytes_per_message",
     "max_messages_in_flight",
     "no_op",
+    "fast_backtracking",
     "pre_vote",
     "check_quorum",
     "leader_guard",

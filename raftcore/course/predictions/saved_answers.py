@@ -25,12 +25,13 @@ from raftcore.vocabulary.errors import (
 )
 from raftcore.vocabulary.file_sizes import check_file_size
 from raftcore.vocabulary.migrations.scenarios import migrate_answered_scenario, without_any_pins
+from raftcore.vocabulary.migrations.tasks import as_saved
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scenario import Scenario, ScenarioHolder, check_scenario
 
 FORMAT = "raftlab predictions"
-VERSION = 2
+VERSION = 3
 FILE_NAME = "predictions.json"
 """The name of the file, in the folder of the notebook."""
 
@@ -83,7 +84,8 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         return self.at_ms == prediction.at_ms or is_same_cell
 
     def _has_scenario(self, prediction: Prediction) -> bool:
-        return without_any_pins(self.scenario) == without_any_pins(prediction.scenario)
+        scenario = as_saved(prediction.scenario, self.scenario)
+        return without_any_pins(self.scenario) == without_any_pins(scenario)
 
     def has_situation(self, prediction: Prediction) -> bool:
         """Whether this answer is about the same run and moment as `prediction`."""

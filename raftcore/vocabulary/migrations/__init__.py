@@ -9,7 +9,10 @@ The simulation knows nothing of versions: a migration sets the settings that rep
 | 0.4.0   | 8         | 2             | 1       | 1    |
 | 0.5.0   | 9         | 2             | 1       | 1    |
 | 1.x     | 10        | 3             | 1       | 1    |
-| 2.0.0   | 11        | 4             | 2       | 2    |
+| 2.0 dev | 11        | 4             | 2       | 2    |
+| 2.0.0   | 12        | 5             | 3       | 3    |
+
+Earlier files don't list `fast_backtracking`. Its default is what all their runs did.
 
 Raise a format's version whenever an older release could not read its files, or would repeat them
 differently. The releases 1.x did not, so their files are told apart by the settings that they list.

@@ -2,13 +2,19 @@
 
 A saved answer or challenge counts only if its situation can be made again from the student's seed.
 In 1.x, `run_for` with a whole number left out a heartbeat that missed its end by a rounding error.
-The code of a task can't be migrated like a file, so it still runs that way.
+Also, `FIGURE_2` had fast backtracking. The code of a task can't be migrated like a file, so it
+still runs that way.
 """
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TypeVar
+
+from msgspec.structs import replace
+
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.scenario import Scenario
 
 Situation = TypeVar("Situation")
 
@@ -34,3 +40,22 @@ def start_task(start: Callable[[int], Situation], /, seed: int) -> Situation:
 def is_exact_duration(duration_ms: float) -> bool:
     """Whether `run_for` must end without the steps that miss its end by a rounding error."""
     return duration_ms.is_integer() and _IS_IN_TASK.get()
+
+
+def config_of_1_x(config: Config) -> Config:
+    """What the code that made this config gave in 1.x, which had no `fast_backtracking` to give."""
+    if config.fast_backtracking or "fast_backtracking" in config._given_names:  # noqa: SLF001
+        return config
+    return config.replace(fast_backtracking=True)
+
+
+def config_for_new_cluster(config: Config) -> Config:
+    """The config of a cluster that is made now, perhaps by the code of a task."""
+    return config_of_1_x(config) if _IS_IN_TASK.get() else config
+
+
+def as_saved(scenario: Scenario, saved_scenario: Scenario) -> Scenario:
+    """The scenario to compare with a saved one, if its cluster was made outside a task's code."""
+    if saved_scenario.config.fast_backtracking:
+        return replace(scenario, config=config_of_1_x(scenario.config))
+    return scenario

@@ -63,7 +63,8 @@ def toolbar_settings(lab: Lab) -> str:
 
 def test_each_setting_is_tried():
     # The paper has Raft with and without sessions. Regions need several settings at once.
-    assert set(asdict(Config())) - set(CHANGES) == {"client_sessions", "regions", "round_trips_ms"}
+    in_the_paper = {"client_sessions", "fast_backtracking"}  # with either value
+    assert set(asdict(Config())) - set(CHANGES) == {*in_the_paper, "regions", "round_trips_ms"}
 
 
 @pytest.mark.parametrize("seed", range(20))

@@ -216,7 +216,7 @@ def retreated(event: events.ProgressChanged, context: EventContext) -> Narration
             step += f", and sends AppendEntries with prevLogIndex {sent.message.prev_log_index}"
             message_id = sent.id
             break
-    hint = _hint_text(reply, leader, event.next_index)
+    hint = context.before.config.fast_backtracking and _hint_text(reply, leader, event.next_index)
     if hint and not leader.node and context.before.uses("handle_append_entries_reply"):
         text = f"{follower}'s refusal says that {hint}. So {name} {step}. §5.3"
     else:

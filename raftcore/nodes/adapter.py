@@ -24,7 +24,6 @@ from typing import NamedTuple, TypeAlias
 from msgspec.structs import replace
 
 from raftcore._support.console import printed_lines
-from raftcore._support.reprs import short_repr
 from raftcore.consensus.base_state import refuse
 from raftcore.consensus.node_io import (
     DeadlineReached,
@@ -51,7 +50,7 @@ from raftcore.nodes.translation import (
     message_of_node,
     sender_of,
 )
-from raftcore.user_code.node_plugin import MAX_QUOTED, Emit, NodeStep
+from raftcore.user_code.node_plugin import Emit, NodeStep
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import extension_messages as ext
 from raftcore.vocabulary import messages as lab
@@ -283,18 +282,19 @@ class NodeAdapter:
             if self._attachment.filter and type(output) is Output:
                 output = self._attachment.filter(me, node_input, output)
             if steps is not None:
-                steps.append(
-                    NodeStep(me.id, me.title, node.describe(node_input), node.describe(output))
+                texts = (
+                    node.describe(node_input),
+                    node.describe(output),
+                    node.input_text(node_input),
                 )
+                steps.append(NodeStep(me.id, me.title, *texts))
             self._process(node_input, output, request)
         except RuleError as error:
             node.close()
             error.problem = str(error)
             sentence = f"{me.id}: {error}"
             if self._may_explain(node_input, error):
-                sentence += (
-                    f". Its input was {short_repr(node.describe(node_input), MAX_QUOTED, str)}"
-                )
+                sentence += f". Its input was {node.input_text(node_input)}"
             error.args = (sentence,)
             error.servers = (me.id,)
             self._error = error
@@ -341,7 +341,7 @@ class NodeAdapter:
                 is_offered = self._is_offered(record.snapshot, request)
                 applies = me.note_applied_before(record.snapshot, applies)
                 me.save_snapshot(record, is_offered)
-        me.check_log_end(state, is_start=type(node_input) is protocol.OnStart)
+        me.check_log_end(output, is_start=type(node_input) is protocol.OnStart)
         if me.role is LEADER:
             me.note_progress(state)
         self._node_commit_index = state.commit_index

@@ -35,8 +35,9 @@ from raftcore.vocabulary.persistent_state import (
 )
 
 WRONG_SAVE = "Log is saved wrongly"
+WRONG_LOAD = "Log is loaded wrongly"
 WRONG_APPLY = "Entry is applied wrongly"
-"""The names under which a hunt reports these two problems."""
+"""The names under which a hunt reports these problems."""
 
 
 class Mirror(NodeState):
@@ -222,18 +223,25 @@ class Mirror(NodeState):
         # a checkpoint holds the whole state, so it replaces this step's earlier records
         self.records = [Checkpoint(self.hard_state, self.snapshot, tuple(log.entries))]
 
-    def check_log_end(self, state: State, is_start: bool) -> None:
+    def check_log_end(self, output: protocol.Output, is_start: bool) -> None:
         """Raise RuleError if the node's log and its saved log end at different indexes."""
-        if state.last_log_index != self.log.last_index:
-            if is_start:
-                duty = "start from what it has saved"
-            else:
-                duty = "save each change in the same step"
-            raise node_error(
-                f"{self.title} has a log that ends at index {state.last_log_index}, but its saved "
-                f"log ends at index {self.log.last_index}; it must {duty}",
-                WRONG_SAVE,
-            )
+        last_index = output.state.last_log_index
+        if last_index == self.log.last_index:
+            return
+        record_types = set(map(type, output.save))
+        if is_start:
+            duty = "start from what it has saved"
+        elif protocol.SaveSnapshot in record_types:
+            duty = "save a snapshot with exactly the entries that follow it"
+        elif protocol.SaveEntries in record_types:
+            duty = "save all new entries in the same step, from the index of the first of them"
+        else:
+            duty = "save each change in the same step"
+        raise node_error(
+            f"{self.title} has a log that ends at index {last_index}, but its saved log ends at "
+            f"index {self.log.last_index}; it must {duty}",
+            WRONG_LOAD if is_start else WRONG_SAVE,
+        )
 
     # ---- commitment
 

@@ -171,16 +171,19 @@ class _MitProcess(ProgramProcess):
         return super().step(node_input)
 
     def describe(self, value: Input | AnyOutput) -> str:
-        """Format a snapshot as its index, and other values as JSON without the stand-ins' keys."""
-        if isinstance(value, OnSnapshot):
-            index = value.snapshot.last_included_index
-            return f"the service's snapshot for the call Snapshot({index}, …)"
+        """Format a value as JSON, without the stand-ins' keys."""
         if isinstance(value, OnMessage) and isinstance(value.message, Opaque):
             value = replace(value, message=_without_lab_keys(value.message))
         elif isinstance(value, OpaqueOutput) and value.send:
             sends = [replace(send, message=_without_lab_keys(send.message)) for send in value.send]
             value = replace(value, send=sends)
         return super().describe(value)
+
+    def input_text(self, node_input: Input) -> str:
+        if isinstance(node_input, OnSnapshot):
+            index = node_input.snapshot.last_included_index
+            return f"the service's snapshot for the call Snapshot({index}, …)"
+        return super().input_text(node_input)
 
     def _timeout_error(self, answer: bytearray) -> RuleError:
         self._process.send_signal(signal.SIGQUIT)  # Go prints its stacks, and exits

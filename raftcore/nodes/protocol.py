@@ -333,7 +333,10 @@ class RunningNode(Protocol):
         """What the node has printed since the last call."""
 
     def describe(self, value: Input | AnyOutput) -> str:
-        """Format a value in the notation that the node's author uses."""
+        """Format a whole value in the notation that the node's author uses."""
+
+    def input_text(self, node_input: Input, /) -> str:
+        """Name an input in a few words, for an error message."""
 
     def close(self) -> None:
         """Stop the node at once, as in a crash. It may have stopped already."""

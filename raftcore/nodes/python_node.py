@@ -3,8 +3,8 @@
 from collections.abc import Callable
 
 from raftcore._support.console import Capture
-from raftcore.nodes import protocol
 from raftcore.nodes.errors import checked_output
+from raftcore.nodes.input_text import input_text
 from raftcore.nodes.node import Node, new_node, step_node
 from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.user_code.errors import raised_error, rule_wrapper, safe_repr
@@ -48,19 +48,9 @@ class PythonNode:
 
     @staticmethod
     def describe(value: Input | AnyOutput) -> str:
-        """Format an input as a method call."""
-        match value:
-            case protocol.OnStart():
-                return f"on_start({value.saved!r})"
-            case protocol.OnMessage():
-                return f"on_message({value.source!r}, {value.message!r})"
-            case protocol.OnTimer():
-                return f"on_timer({value.name!r})"
-            case protocol.OnCommand():
-                return f"on_command({value.command!r})"
-            case protocol.OnSnapshot():
-                return f"on_snapshot({value.snapshot!r})"
         return safe_repr(value, limit=1 << 20)
+
+    input_text = staticmethod(input_text)
 
     def close(self) -> None:
         self._node = None

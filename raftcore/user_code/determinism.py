@@ -13,13 +13,12 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore._support.reprs import short_repr
 from raftcore._support.source_lines import definition_place
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.user_code.errors import rule_title
 from raftcore.user_code.inferred_events import reported_state
-from raftcore.user_code.node_plugin import MAX_QUOTED, NodeStep
+from raftcore.user_code.node_plugin import NodeStep
 from raftcore.user_code.rulebook import Rulebook
 
 NONDETERMINISTIC = "Nondeterministic rule"
@@ -80,7 +79,7 @@ def _different_output_message(original: NodeStep, replayed: NodeStep) -> str:
         f"{original.server}: {original.title} answered `…{replayed.output[excerpt]}…` in a replay, "
         f"where `…{original.output[excerpt]}…` was expected; a node must be deterministic: it may "
         "use only the lab's time and random numbers, and must not use threads or unordered sets "
-        f"and maps. Its input was {short_repr(original.given, MAX_QUOTED, str)}"
+        f"and maps. Its input was {original.input_text}"
     )
 
 

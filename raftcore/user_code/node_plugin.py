@@ -22,9 +22,6 @@ if TYPE_CHECKING:  # a live server loads neither checks nor traces
 
 Emit: TypeAlias = Callable[[Event], None] | None
 
-MAX_QUOTED = 500
-"""The maximum number of characters of a node's input that an error quotes."""
-
 
 class NodeType(Protocol):
     """A whole Raft, such as a subclass of `raftcore.nodes.Node`, or a `Program`."""
@@ -62,6 +59,8 @@ class NodeStep(NamedTuple):
     title: str
     given: str
     output: str
+    input_text: str
+    """The input in a few words, for an error message."""
 
 
 class NodeOptions(NamedTuple):

@@ -19,7 +19,7 @@ from raftcore.vocabulary import events as ev
 DIAGNOSES = {
     mistakes.OnlyElections: ("agreement", "Does not append the command"),
     mistakes.WithoutSnapshots: ("compaction", "Log is not compacted"),
-    mistakes.WithoutRestarts: ("restarts", "Log is saved wrongly"),
+    mistakes.WithoutRestarts: ("restarts", "Log is loaded wrongly"),
     # elections
     mistakes.ClearsVoteForLeader: ("many-elections", "Vote Once"),
     mistakes.LeaderClearsVote: ("first-election", "Vote Once"),

@@ -105,7 +105,7 @@ def applies_another(node):
 def test_the_error_names_the_server_its_input_and_what_was_expected(node, problem):
     cluster = Cluster(size=3, node=node)
     cluster.run_for(500)
-    with pytest.raises(RuleError, match=rf"^S2: Mine .*{problem}.* on_command\("):
+    with pytest.raises(RuleError, match=rf"^S2: Mine .*{problem}.* input was C1's command"):
         cluster.client("C1").set("x", 1)
     with pytest.raises(IncompleteStepError):
         cluster.run_for(1)

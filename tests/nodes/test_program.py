@@ -100,7 +100,7 @@ def test_a_program_gives_the_trace_of_the_same_node_in_python():
 )
 @needs_posix("programs")
 def test_a_bad_answer_gets_one_sentence_and_the_run_can_be_viewed(program, problem):
-    sent = re.escape('{"type":"timer","now_ms":100.0,"name":"tick"}')
+    sent = 'its timer "tick"'
     with Cluster(size=2, node=program) as cluster:
         with pytest.raises(RuleError, match=f"^S1: sh -c .*{problem}.*{sent}") as raised:
             cluster.run_for(200)

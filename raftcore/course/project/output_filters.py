@@ -1,4 +1,4 @@
-"""Filters that adjust a node's outputs during grading, so that unrelated mistakes cost nothing.
+"""Filters of a node's outputs during grading, which decide what a mistake costs.
 
 A node is one server of the student's Raft. For each input it returns an Output: its state, the
 records to save and the messages to send. A filter may change that Output before the lab checks it.
@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from raftcore.conformance.script import NOT_SAVED
 from raftcore.nodes import AppendEntries, Entry, Role
+from raftcore.nodes.errors import node_error
 from raftcore.nodes.mirror import WRONG_SAVE, Mirror
 from raftcore.nodes.protocol import (
     Input,
@@ -23,9 +24,30 @@ from raftcore.nodes.protocol import (
     without_progress,
 )
 
+VOTE_NOT_SAVED = "Vote is not saved"
+
 
 def hide_progress(_mirror: Mirror, _node_input: Input, output: Output) -> Output:
     """Remove nextIndex and matchIndex, which are reported only for display."""
+    return without_progress(output)
+
+
+def require_saved_vote(mirror: Mirror, _node_input: Input, output: Output) -> Output:
+    """Like `hide_progress`, but raise RuleError if a leader has not saved its term and its vote.
+
+    Otherwise a Raft that never saves them would pass each scenario in which that does no harm.
+    """
+    state = output.state
+    records = [record for record in output.save if type(record) is SaveTermAndVote]
+    saved = records[-1] if records else mirror.hard_state
+    is_saved = saved.current_term == state.current_term and bool(saved.voted_for)
+    if state.role is Role.LEADER and not is_saved:
+        vote = f"a vote for {saved.voted_for}" if saved.voted_for else "no vote"
+        raise node_error(
+            f"{mirror.title} leads term {state.current_term}, but has saved term "
+            f"{saved.current_term} and {vote}; a candidate must save its term and its own vote",
+            VOTE_NOT_SAVED,
+        )
     return without_progress(output)
 
 

@@ -1,8 +1,9 @@
 """Gives points for a part of the project: some for each scenario, and a share for safety.
 
 If a Raft breaks a safety rule in a scenario, the scenario is run again with only the rules that it
-tests, so that one mistake does not cost every scenario. To earn the points for safety, a Raft must
-also get through the part's safety scenarios. Otherwise it could earn them by doing nothing.
+tests, so that one mistake does not cost every scenario. Missing saves are made up for in that run,
+except in the part on persistence. To earn the points for safety, a Raft must also get through the
+part's safety scenarios. Otherwise it could earn them by doing nothing.
 
 A result `is_reached` if the Raft got into the situation that the scenario tests. Its `found` is the
 counterexample, if it failed. A "row" is one line of the report: a scenario, or safety.
@@ -17,18 +18,24 @@ from raftcore._support.console import unattended
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import Cluster
 from raftcore.conformance import ScenarioResult, check_node
-from raftcore.conformance.scenarios import SCENARIOS
+from raftcore.conformance.scenarios import PERSISTENCE, SCENARIOS
 from raftcore.conformance.script import EXPECTATIONS, NOT_FOLLOWING, NOT_SAVED, WRONG_TIMER
 from raftcore.conformance.suite import rules_of, run_scenarios
 from raftcore.course.grading.report import Grade, Report, Result
-from raftcore.course.project.output_filters import add_missing_saves, hide_progress
+from raftcore.course.project.output_filters import (
+    VOTE_NOT_SAVED,
+    add_missing_saves,
+    hide_progress,
+    require_saved_vote,
+)
 from raftcore.course.project.parts import PARTS, SAFETY, weights_of
+from raftcore.course.project.student_file import edit_notice
 from raftcore.course.project.tested_rules import TESTED_RULES
 from raftcore.fuzz import Counterexample, silent
 from raftcore.fuzz.failure import has_timed_out, is_endless
 from raftcore.fuzz.reports.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import LIVENESS
-from raftcore.nodes.mirror import WRONG_APPLY, WRONG_SAVE
+from raftcore.nodes.mirror import WRONG_APPLY, WRONG_LOAD, WRONG_SAVE
 from raftcore.user_code.node_plugin import NodeType
 from raftcore.vocabulary.errors import RUNAWAY, RuleError
 from raftcore.vocabulary.public import public_function
@@ -37,7 +44,7 @@ from raftcore.vocabulary.step_rules import SafetyRule
 IGNORABLE_RULES = tuple(name for name in (*ALL_PROPERTIES, *SafetyRule) if name not in LIVENESS)
 """The safety rules that a run can ignore."""
 
-UNSAFE_FAILURES = (*IGNORABLE_RULES, NOT_SAVED, WRONG_SAVE, WRONG_APPLY)
+UNSAFE_FAILURES = (*IGNORABLE_RULES, NOT_SAVED, VOTE_NOT_SAVED, WRONG_SAVE, WRONG_LOAD, WRONG_APPLY)
 """The failures that cost the points for safety."""
 
 NAMED_FAILURES = (*UNSAFE_FAILURES, *LIVENESS, *EXPECTATIONS, RUNAWAY)
@@ -58,7 +65,7 @@ def grade_part(
     *,
     cores: int | None = None,
     points: Mapping[str, int] | None = None,
-    shrink: bool = True,
+    shrink: bool = False,
 ) -> Report:
     """Grade a whole Raft in one part of the project. One that does not start gets no points.
 
@@ -68,20 +75,23 @@ def grade_part(
         seed: A different seed gives different runs.
         cores: The number of worker processes. It does not affect the points.
         points: What scenarios or safety are worth instead of the default, such as {"safety": 5}.
-        shrink: Whether the report's counterexample is shrunk, or only ends at its failure.
+        shrink: Whether to shrink the report's counterexample. It then has fewer faults, but its
+            servers, terms and indexes may differ from those that the report names.
 
     Raises:
         ConfigError: An argument is not valid.
     """
     weights = weights_of(part, points)
-    rules = replace(rules_of(node), node_filter=hide_progress)
+    node_filter = require_saved_vote if part == PERSISTENCE else hide_progress
+    rules = replace(rules_of(node), node_filter=node_filter)
+    notice = partial(edit_notice, node)
     try:
         Cluster(3, rules=rules).close()  # raises RuleError if the Raft does not even start
         [first_result] = run_scenarios(rules, PARTS[part].scenarios[:1], seed, (), 1)
         if first_result.found and has_timed_out(first_result.found.violation):
             # Every other scenario would wait for the timeout too.
             return Report(
-                no_points(part, first_result.sentence, points), lambda: first_result.found
+                no_points(part, first_result.sentence, points), lambda: first_result.found, notice
             )
         results = [first_result, *run_scenarios(rules, PARTS[part].scenarios[1:], seed, (), cores)]
         unsafe_results = [
@@ -112,7 +122,9 @@ def grade_part(
         return Report(grade, lambda: None)
     grade = Grade(part, rows, f"{main_failure.name}: {main_failure.sentence}", not_reached)
     return Report(
-        grade, lambda: _shrunk_counterexample(node, main_failure) if shrink else main_failure.found
+        grade,
+        lambda: _shrunk_counterexample(node, main_failure) if shrink else main_failure.found,
+        notice,
     )
 
 
@@ -130,7 +142,9 @@ def _with_tested_rules_only(unsafe_result: ScenarioResult) -> ScenarioResult:
     ignored_rules = tuple(
         rule for rule in UNSAFE_FAILURES if rule not in TESTED_RULES[unsafe_result.name]
     )
-    rules = replace(unsafe_result.rules, node_filter=partial(add_missing_saves, ignored_rules))
+    rules = unsafe_result.rules
+    if unsafe_result.part != PERSISTENCE:
+        rules = replace(rules, node_filter=partial(add_missing_saves, ignored_rules))
     [rerun] = run_scenarios(rules, [unsafe_result.name], unsafe_result.seed, ignored_rules, 1)
     return rerun
 
@@ -235,7 +249,7 @@ def _shrunk_counterexample(node: NodeType, failure: ScenarioResult) -> Counterex
 
     An endless loop is not shrunk, since each replay would wait for the timeout.
     """
-    if _is_endless(failure) or _violated_property(failure) in EXPECTATIONS:
+    if _is_endless(failure) or _violated_property(failure) in (*EXPECTATIONS, VOTE_NOT_SAVED):
         return failure.found
     [rerun] = check_node(
         node,

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import weakref
+from collections.abc import MutableMapping
 from pathlib import Path
 
 from raftcore._support.reprs import short_repr
@@ -29,6 +30,9 @@ GO_SETTINGS = {
     "GOTOOLCHAIN": "local",
     "GOWORK": "off",
 }
+
+_ORIGINS: MutableMapping[NodeType, tuple[Path, dict[str, bytes]]] = weakref.WeakKeyDictionary()
+"""The main file of each loaded Raft, and what its files contained when it was loaded."""
 
 
 @public_function
@@ -54,7 +58,20 @@ def load_raft(file: str | Path) -> NodeType:
     if not is_raft(path):
         raise RuleError(NO_RAFT)
     load = _build_go if path.suffix == ".go" else _load_python
-    return load(path.name, read_sources(path))
+    sources = read_sources(path)
+    node = load(path.name, sources)
+    _ORIGINS[node] = path, sources
+    return node
+
+
+def edit_notice(node: NodeType) -> str:
+    """A line that says that the node's files have been edited since `load_raft`, or ""."""
+    if node not in _ORIGINS:
+        return ""
+    path, sources = _ORIGINS[node]
+    if not path.is_file() or read_sources(path) == sources:
+        return ""
+    return f"{path.name} has changed, but this replay runs the old code. Grade it again.\n"
 
 
 def _missing_file_advice() -> str:

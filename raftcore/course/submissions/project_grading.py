@@ -61,7 +61,7 @@ def grade_project_part(
         else:
             program.has_pre_vote = node_details.has_pre_vote
             # shrinking starts so many sandboxes that it would take longer than the grading
-            report = grade_part(program, part, seed, cores=1, points=points, shrink=False)
+            report = grade_part(program, part, seed, cores=1, points=points)
             # `_with_files` completes this to a text such as "class Raft of raft.py".
             class_prefix = f"class {node_details.name} of " if node_details.name else ""
             outcome = Outcome(report.grade, counted=class_prefix)

@@ -89,6 +89,7 @@ class StepCheck:
             commit_index=me.commit_index,
             last_index=log.last_index,
             last_term=log.last_term,
+            last_entry=log.entries[-1] if log.entries else None,
             matches=matches,
             kept=(kept_index, log.term_at(kept_index) if self.follower.conflict else log.last_term),
             leader_id=me.leader_id,
@@ -120,6 +121,7 @@ class StepCheck:
             self.findings.depart(ProgressRule.APPEND_COMMAND, "did not append a client's command")
         if output.save:
             self.follower.check_deletion()
+            self.follower.check_compaction()
         for target, outgoing in self.step.sent:
             self._check_sent(target, outgoing)
         if before.role is CANDIDATE:

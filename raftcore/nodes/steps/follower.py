@@ -192,6 +192,20 @@ class FollowerCheck:
                 f"with it{self._deletion_advice()}",
             )
 
+    def check_compaction(self) -> None:
+        """Check that a snapshot replaces the entries that it covers."""
+        log = self.me.log
+        old_end = self.step.before.last_index
+        if not self.step.has_saved_snapshot or log.last_index <= old_end or self.me.is_opaque:
+            return
+        if log.entries and log.entries[-1] == self.step.before.last_entry:  # at a later index now
+            self.findings.violate(
+                SafetyRule.LOG_AFTER_SNAPSHOT,
+                f"saved a snapshot up to index {log.base_index} with too many entries: its log "
+                f"ended at index {old_end}, and now ends at index {log.last_index}. Keep only the "
+                "entries that follow the snapshot",
+            )
+
     def _deletion_advice(self) -> str:
         """Advice to append to the finding; "" unless the step's message is a leader's request."""
         request = self.step.message

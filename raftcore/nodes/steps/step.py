@@ -7,6 +7,7 @@ finding is a report that a step was unsafe, or differed from Figure 2.
 from msgspec import Struct
 
 from raftcore.nodes import protocol
+from raftcore.nodes.input_text import input_text
 from raftcore.nodes.message_format import quoted
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output
@@ -15,6 +16,7 @@ from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import (
     AppendEntries,
+    Entry,
     Envelope,
     Message,
     Rpc,
@@ -32,6 +34,7 @@ class Before(Struct, gc=False):
     commit_index: Index
     last_index: Index
     last_term: Term
+    last_entry: Entry | None
     matches: bool
     """Whether the log had the entry that the leader's request refers to."""
     kept: tuple[Index, Term]
@@ -84,9 +87,7 @@ class CheckedStep:
         """The step's input, as a finding names it."""
         if self.message is not None:
             return f"{quoted(self.message)} from {self.source}"
-        if type(self.node_input) is protocol.OnTimer:
-            return f'its timer "{self.node_input.name}"'
-        return f'the input "{self.node_input.__struct_config__.tag}"'
+        return input_text(self.node_input)
 
     def reply_text(self, reply: Message) -> str:
         return quoted(reply)

@@ -274,7 +274,7 @@ def test_the_first_failure_is_shrunk_only_when_it_is_asked_for(monkeypatch, tmp_
         return check_node(*arguments, shrink=shrink, **options)
 
     monkeypatch.setattr(points, "check_node", watched)
-    report = grade_project(mistakes.CountsRepeatedVotes, "elections", cores=1)
+    report = grade_project(mistakes.CountsRepeatedVotes, "elections", cores=1, shrink=True)
     assert re.match(r"no-majority: .* not a majority", report.first_difference)
     assert not any(shrunk)
 
@@ -295,7 +295,7 @@ def test_an_endless_loop_is_not_run_again_to_shrink_it(monkeypatch):
                 pass
 
     monkeypatch.setattr(points, "rules_of", lambda node: Rulebook(node=node, timeout_s=0.3))
-    report = grade_project(Endless, "elections", cores=1)
+    report = grade_project(Endless, "elections", cores=1, shrink=True)
     assert loops
     loops.clear()
     assert "has not returned" in str(report.counterexample.violation)

@@ -15,6 +15,7 @@ import tempfile
 from functools import cached_property
 from pathlib import Path
 
+from raftcore._support.progress_line import progress_callback
 from raftcore.nodes.program import Program, ProgramProcess
 from raftcore.vocabulary.errors import RuleError
 
@@ -196,6 +197,17 @@ class GoLibrary(GoProgram):
         self.import_path = import_path
         self.package = package
         self.has_pre_vote = has_pre_vote
+
+    def build(self) -> None:
+        """Compile the program, unless that has been done. A notebook or terminal shows progress.
+
+        Raises:
+            RuleError: Go is missing, or the code does not compile.
+        """
+        with progress_callback(None) as show:
+            show(f"building {self.title}")
+            super().build()
+            show(f"{self.title} is built")
 
     def __repr__(self) -> str:
         return self.title

@@ -207,6 +207,18 @@ def test_a_hunt_that_finds_nothing_says_what_it_has_exercised_and_what_not() -> 
     assert f"exercised: {len(ALL_PROPERTIES) - len(idle)} of {len(ALL_PROPERTIES)} " in messages[-1]
 
 
+@pytest.mark.parametrize("node", [None, PlainRaft])
+def test_the_printed_summary_is_brief_and_still_says_what_was_missed(
+    node: type[PlainRaft] | None, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(sys, "ps1", "In : ", raising=False)
+    assert hunt(node=node, faults="crashes", seeds=2, size=3, cores=1) is None
+    summary = capsys.readouterr().out.rpartition("\r")[2]
+    assert len(summary.split()) < 50
+    assert "No run put " in summary
+    assert ("does not report enough" in summary) == (node is not None)
+
+
 def test_a_situation_that_a_node_does_not_show_is_unknown() -> None:
     messages: list[str] = []
     hunt(node=PlainRaft, faults="timeouts", seeds=1, size=3, cores=1, on_progress=messages.append)

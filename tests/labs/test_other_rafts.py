@@ -147,7 +147,7 @@ def test_the_second_hunt_finds_an_entry_that_only_the_leader_has():
 @pytest.mark.slow
 def test_the_third_hunt_finds_a_commit_index_that_goes_back_after_a_partition(capsys):
     student = student_after_hunt("Fix2")
-    assert "cluster.partition(" in capsys.readouterr().out
+    assert "the network is split" in capsys.readouterr().out
     assert "Monotonic Commit" in student.notice
     assert student.sentence == Mentions("Monotonic Commit … S3")
     assert student.view.servers["S3"].commit_index == 3

@@ -152,13 +152,15 @@ def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, 
 
 
 def _with_points(notebook: bytes, part: str, points: dict[str, int]) -> bytes:
-    """Pass the teacher's points to each call that grades this part."""
+    """Pass the teacher's points to each call that grades this part, and say so in the text."""
     call = f'grade_project(load_raft(FILE), "{part}"'
     call_with_points = f"{call}, points={json.dumps(points)}"
     # In the notebook's JSON, the calls are escaped like strings, but have no quotes around them.
     escaped_call = _quoted(call)[1:-1]
     escaped_call_with_points = _quoted(call_with_points)[1:-1]
-    return notebook.decode().replace(escaped_call, escaped_call_with_points).encode()
+    text = notebook.decode().replace(escaped_call, escaped_call_with_points)
+    exception = "Unless `points=` in the cell below says otherwise, each scenario is worth"
+    return text.replace("Each scenario is worth", exception).encode()
 
 
 def _without_dead_links(notebook: bytes, names: Container[str]) -> bytes:

@@ -21,7 +21,7 @@ from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
-from raftcore.vocabulary.wording import counted
+from raftcore.vocabulary.wording import counted, join_with_and
 
 ALL_PROPERTIES = (
     *(invariant.name for invariant in INVARIANTS),
@@ -29,6 +29,9 @@ ALL_PROPERTIES = (
     *FINAL_PROPERTIES,
 )
 """The names of all properties that a random run is checked for."""
+
+MAX_NAMED = 3
+"""How many of the properties that no run has exercised a brief summary names."""
 
 
 class RunStatistics:
@@ -91,14 +94,15 @@ class RunStatistics:
         is_step_rule = name in tuple(SafetyRule)
         return name in self.not_checked or (is_step_rule and not checks_all_step_rules(self.known))
 
-    def summary(self, wanted: str | None) -> str:
+    def summary(self, wanted: str | None, is_brief: bool = False) -> str:
         """The properties that were violated, or else what the runs have exercised and missed.
 
-        `wanted` is the only property that was checked, or None if all were.
+        `wanted` is the only property that was checked, or None if all were. A brief summary counts
+        most of what was missed, instead of listing it.
         """
-        return "\n".join([self._verdict(wanted), *self.commands.lines()])
+        return "\n".join([self._verdict(wanted, is_brief), *self.commands.lines()])
 
-    def _verdict(self, wanted: str | None) -> str:
+    def _verdict(self, wanted: str | None, is_brief: bool) -> str:
         runs = counted(self.runs, "run")
         undecided_text = f", {self.undecided:,} undecided" if self.undecided else ""
         if self.failed:
@@ -116,15 +120,32 @@ class RunStatistics:
             count = self.properties.get(wanted)  # not known for the rules of a node's steps
             count_text = "" if count is None else f"; exercised in {count:,}"
             return f"{runs}{undecided_text}: no violation of {wanted}{count_text}"
-        return "\n".join([f"{runs}{undecided_text}: no violation", *self._coverage()])
+        coverage = self._brief_coverage() if is_brief else self._coverage()
+        return "\n".join([f"{runs}{undecided_text}: no violation", *coverage])
+
+    @property
+    def _not_exercised(self) -> list[str]:
+        # runs don't count the rules that are observed in messages, so 0 says nothing about those
+        uncounted = (*self.not_checked, *self.observed_rules)
+        return [name for name, runs in self.properties.items() if not (runs or name in uncounted)]
+
+    def _brief_coverage(self) -> list[str]:
+        """A few plain sentences on what the runs have missed."""
+        lines = []
+        if names := self._not_exercised:
+            if len(names) > MAX_NAMED:
+                names[MAX_NAMED:] = [f"{len(names) - MAX_NAMED} more"]
+            lines.append(f"No run put {join_with_and(names)} to the test.")
+        if self.not_checked:
+            checks = counted(len(self.not_checked), "check")
+            lines.append(f"This Raft does not report enough for {checks}.")
+        return [*lines, "That is no proof. on_progress=print lists what was not tested."]
 
     def _coverage(self) -> list[str]:
         """Lines that say what the runs have exercised, and what they have missed."""
         not_checked = self.not_checked
         checked_names = [name for name in self.properties if name not in not_checked]
         exercised_names = [name for name in checked_names if self.properties[name] > 0]
-        # runs don't count the rules that are observed in messages, so 0 says nothing about those
-        countable_names = [name for name in checked_names if name not in self.observed_rules]
 
         seen_situations = [name for name, runs in self.situations.items() if runs > 0]
         unseen_situations = [name for name, runs in self.situations.items() if runs == 0]
@@ -135,7 +156,7 @@ class RunStatistics:
             f"in {len(seen_situations)} of {len(self.situations)} situations"
         )
         names_by_heading = {
-            "not exercised": [name for name in countable_names if name not in exercised_names],
+            "not exercised": self._not_exercised,
             "not checked": not_checked,
             "never occurred": [name for name in unseen_situations if name not in hidden_situations],
             "unknown, since a node may not show them": [

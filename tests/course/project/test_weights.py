@@ -28,6 +28,7 @@ def test_the_notebook_of_the_handout_uses_them(tmp_path):
     course = course_with(CHANGED, tmp_path)
     write_handout(course, tmp_path / "handout")
     cells = code_cells(tmp_path / "handout/a/01_elections.ipynb")
+    assert "Unless `points=`" in (tmp_path / "handout/a/01_elections.ipynb").read_text("utf-8")
     on_one_core = partial(grade_project, cores=1)
     names = {"grade_project": on_one_core, "load_raft": lambda _: DoesNotSaveVote, "FILE": ""}
     exec(next(cell for cell in cells if "grade_project(" in cell), names)

@@ -116,6 +116,8 @@ class Attempt:
 
     def judgement_at(self, position: int) -> Judgement:
         """The judgement after the given number of events."""
+        if position < self._start.position:
+            return Judgement(f"The challenge begins at {self._start.at_ms:,.0f} ms")
         if position > self._position and not self._is_over:
             self._read(min(position, len(self._run.trace)))
         count = bisect_right(self._judgements, position, key=lambda pair: pair[0])

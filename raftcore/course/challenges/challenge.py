@@ -2,6 +2,8 @@
 
 A challenge's judge is a generator. It yields the status in words, and receives each event with the
 cluster's view after its step. It returns a sentence once the goal is reached, or raises GoalMissed.
+A status must be true of the view that came last. The final sentence stays on the screen while the
+run goes on, so it says what has happened, and not what is.
 A judge must not reread earlier events, or each event would take longer than the last.
 """
 
@@ -18,19 +20,25 @@ from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
     Action,
+    ChangeMembership,
     DelayMessage,
     DropMessage,
     DuplicateMessage,
     FlipBit,
     HoldMessage,
+    Pause,
     ReleaseMessage,
+    Resume,
     SetClockRate,
     SetConfig,
     SetDisk,
     SetLink,
+    SetTimers,
     Submit,
     SwapRules,
     TakeSnapshot,
+    TransferLeadership,
+    Wipe,
     method_name,
 )
 from raftcore.vocabulary.basic_types import ServerId
@@ -180,29 +188,36 @@ def _judge_by(solved: Callable[[ClusterView], object]) -> Judge:
 
 
 ACTION_NAMES: Mapping[type[Action], str] = {
-    SetLink: "change a link",
-    SetDisk: "change a disk",
-    SetConfig: "change the timing",
-    SetClockRate: "change a clock",
+    Pause: "Pause server",
+    Resume: "Resume server",
+    TransferLeadership: "Make leader",
+    SetLink: "Cut or change a link",
+    SetConfig: "change the Timing (under Panels, Links)",
+    SetTimers: "Align or Spread the timers (under More …, Clock)",
+    SetClockRate: "change a Clock (under More …)",
+    SetDisk: "change a Disk (under More …)",
+    ChangeMembership: "change the Members (under More …)",
+    FlipBit: "Flip a bit (under More …, Disk)",
+    Wipe: "Wipe disk (under More …, Disk)",
+    TakeSnapshot: "take a Snapshot (under More …, Server)",
     SwapRules: "change the rules",
-    Submit: "send a command",
-    DropMessage: "drop a message",
-    DuplicateMessage: "duplicate a message",
-    HoldMessage: "hold a message",
-    ReleaseMessage: "deliver a message",
-    DelayMessage: "delay a message",
-    FlipBit: "flip a bit",
-    TakeSnapshot: "take a snapshot",
+    Submit: "Submit a command",
+    DropMessage: "Drop a message",
+    DuplicateMessage: "Duplicate a message",
+    HoldMessage: "Hold a message",
+    ReleaseMessage: "Deliver a message",
+    DelayMessage: "Delay a message",
 }
+"""The words with a capital letter are the labels of the lab's controls."""
 
 
 def name_action(kind: type[Action]) -> str:
-    """What an action is called in a sentence.
+    """What an action is called in a sentence, with the label of its control.
 
-    >>> name_action(SetLink), name_action(SetConfig)
-    ('change a link', 'change the timing')
+    >>> name_action(DropMessage), name_action(Pause)
+    ('Drop a message', 'Pause server')
     """
-    return ACTION_NAMES.get(kind) or method_name(kind).replace("_", " ")
+    return ACTION_NAMES.get(kind) or method_name(kind).replace("_", " ").capitalize()
 
 
 class Start:

@@ -40,12 +40,10 @@ def judge_old_value(start: ClusterView) -> Judge:
     latest_write: Index = 0
     # For each client, the latest write that had completed when its read began.
     write_before_read: dict[ClientId, Index] = {}
-    status = "No client has read yet"
     while True:
-        event, _ = yield status
+        event, _ = yield "No read under a lease has returned an old value"
         if isinstance(event, Invoked) and isinstance(event.command, Get):
             write_before_read[event.client] = latest_write
-            status = "All reads so far were up to date"
         if isinstance(event, Completed) and event.ok:
             # A read's index says how much of the log its answer reflects.
             is_outdated = event.index < write_before_read.get(event.client, 0)
@@ -81,7 +79,7 @@ def solve_old_value(cluster: Cluster) -> None:
 
 def judge_repeated(start: ClusterView) -> Judge:
     while True:
-        event, _ = yield "Every command is in the log once"
+        event, _ = yield "No server has noticed a duplicate yet"
         if isinstance(event, Applied) and event.repeated:
             return (
                 f"Entry {event.index} repeats a command, and {event.server} has not "
@@ -102,7 +100,7 @@ def solve_repeated(cluster: Cluster) -> None:
 def judge_applied_twice(start: ClusterView) -> Judge:
     index_by_command: dict[tuple[ClientId, int], Index] = {}
     while True:
-        event, view = yield "Each command was applied once"
+        event, view = yield "No APPEND has been applied twice"
         if not isinstance(event, Applied):
             continue
         entry = view.servers[event.server].log[event.index]
@@ -133,7 +131,7 @@ def solve_applied_twice(cluster: Cluster) -> None:
 def judge_unknown(start: ClusterView) -> Judge:
     applied_commands: set[tuple[ClientId, int]] = set()
     while True:
-        event, view = yield "No client has given up"
+        event, view = yield "No client has given up on a command that had taken effect"
         if isinstance(event, Applied):
             entry = view.servers[event.server].log[event.index]
             applied_commands.add((entry.client_id, entry.sequence_num))

@@ -8,6 +8,7 @@ model solutions, and `par` is the number of actions that they need.
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
+from raftcore.course.challenges.judges import leader_status
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -34,8 +35,8 @@ def judge_chosen_leader(start: ClusterView) -> Judge:
     while True:
         _, view = yield status
         if view.leader == chosen_server:
-            return f"{chosen_server} leads term {view.servers[chosen_server].current_term}"
-        status = f"{view.leader} leads" if view.leader else "Nobody leads"
+            return f"{chosen_server} has won term {view.servers[chosen_server].current_term}"
+        status = leader_status(view)
 
 
 def start_chosen_leader(seed: int) -> Cluster:
@@ -91,7 +92,7 @@ def judge_split_votes(start: ClusterView) -> Judge:
         has_winner = any(is_quorum(view.configuration, voters) for voters in voter_groups)
         if have_all_voted and not has_winner:
             splits += 1
-    return "Three terms in a row had no winner, though all servers voted"
+    return "Three terms in a row had no winner, though all running servers voted"
 
 
 def start_split_votes(seed: int) -> Cluster:
@@ -122,7 +123,7 @@ def judge_two_leaders(start: ClusterView) -> Judge:
             leaders = sorted(view.leaders, key=lambda server: server.current_term)
             old_leader, new_leader = leaders[-2:]
             return (
-                f"{old_leader.id} leads term {old_leader.current_term}, and {new_leader.id} leads "
+                f"{old_leader.id} led term {old_leader.current_term} while {new_leader.id} led "
                 f"term {new_leader.current_term}"
             )
 

@@ -43,10 +43,10 @@ def judge_halfway(start: ClusterView) -> Judge:
     yield from until_it_lasts(
         lambda view: view.configuration.is_joint,
         1_000,
-        before="No change is under way",
+        before="The configuration is not joint",
         during="The joint configuration holds. Let a second pass",
     )
-    return "The change has been stuck in the joint configuration for a second"
+    return "The change was stuck in the joint configuration for a second"
 
 
 @owns_clock
@@ -64,11 +64,15 @@ def judge_all_replaced(start: ClusterView) -> Judge:
     view = start
     waiting_clients = set[ClientId]()  # they asked after the old servers went down
     while True:
-        event, view = yield f"The voters are {', '.join(view.configuration.voters)}"
+        voters = " to ".join(", ".join(group) for group in view.configuration.voter_groups)
+        if view.configuration.is_joint:
+            event, view = yield f"The voters are changing from {voters}"
+        else:
+            event, view = yield f"The voters are {voters}"
         if isinstance(event, Invoked) and not any(view.servers[name].alive for name in OLD_SERVERS):
             waiting_clients.add(event.client)
         if isinstance(event, Completed) and event.ok and event.client in waiting_clients:
-            return "All the original servers are down, and clients are still served"
+            return "All the original servers are down, and a client still got its answer"
 
 
 @owns_clock
@@ -98,12 +102,12 @@ def judge_removed_server(start: ClusterView) -> Judge:
     leader = start.leader
     assert leader
     starter_by_term: dict[Term, ServerId] = {}  # the first server to enter each term
-    members = start.configuration.members
+    view = start
     while True:
-        if len(members) == len(start.servers):
+        if len(view.configuration.members) == len(start.servers):
             status = "All servers are members"
         else:
-            status = f"The members are {', '.join(members)}"
+            status = f"The members are {', '.join(view.configuration.members)}"
         event, view = yield status
         members = view.servers[leader].configuration.members
         if isinstance(event, RoleChanged):

@@ -29,7 +29,7 @@ def judge_no_majority(start: ClusterView) -> Judge:
         before="A server leads",
         during="There is no leader. Let two seconds pass",
     )
-    return "All servers are running, and for two seconds none of them could lead"
+    return "All servers were running, and for two seconds none of them led"
 
 
 @owns_clock
@@ -56,7 +56,7 @@ def judge_one_cut_link(start: ClusterView) -> Judge:
         if isinstance(event, RoleChanged) and event.role is LEADER and event.server != leader:
             leader = event.server
             changes += 1
-    return "One cut link has changed the leader twice"
+    return "One faulty link has changed the leader twice"
 
 
 @owns_clock
@@ -92,12 +92,15 @@ def solve_deaf_leader(cluster: Cluster) -> None:
 
 def judge_two_links(start: ClusterView) -> Judge:
     pairs = list(combinations(start.servers, 2))
+    view = start
     cut_count = 0
     has_sent_command = False  # since the eighth link was cut
     while True:
         status = f"{cut_count} of 8 links cut"
-        if cut_count >= 8:
-            status += ", now send a command"
+        if cut_count > 8:
+            status = f"{cut_count} links cut, which is too many"
+        elif cut_count == 8:
+            status += ", and a client is waiting" if view.pending else ", now send a command"
         event, view = yield status
         if isinstance(event, LinkChanged):
             cut_count = sum(is_cut(view, *pair) for pair in pairs)
@@ -106,7 +109,7 @@ def judge_two_links(start: ClusterView) -> Judge:
         elif isinstance(event, Invoked):
             has_sent_command = True
         if isinstance(event, Completed) and event.ok and has_sent_command:
-            return "Two links are left, and the cluster still commits"
+            return f"With {cut_count} of the 10 links down, a client still got its answer"
 
 
 @owns_clock

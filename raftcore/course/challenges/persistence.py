@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
-from raftcore.course.challenges.judges import judge_lost_write
+from raftcore.course.challenges.judges import judge_lost_write, leader_status
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Crash, FlipBit, Restart, SetDisk, Submit
@@ -26,12 +26,13 @@ SHORT_TIMEOUTS = replace(
 
 def judge_slow_disk(start: ClusterView) -> Judge:
     first_leader = start.leader
+    view = start
     while True:
-        _, view = yield f"{first_leader} leads"
+        _, view = yield leader_status(view)
         if not all(server.alive for server in view.servers.values()):
             raise GoalMissed("All servers must keep running.")
         if view.leader not in (first_leader, None):
-            return f"{view.leader} has replaced {first_leader}, which is still running"
+            return f"{view.leader} has replaced {first_leader}, which was still running"
 
 
 @owns_clock
@@ -69,13 +70,13 @@ def solve_lossy_disks(cluster: Cluster) -> None:
 
 def judge_full_disk(start: ClusterView) -> Judge:
     leader = start.leader
+    view = start
     has_halted = False
     while True:
-        if has_halted:
-            status = f"{leader} has halted, and the client is still waiting"
-        else:
-            status = f"{leader} runs"
-        event, _ = yield status
+        status = f"{leader} has halted" if has_halted else f"{leader} runs"
+        if view.pending:
+            status += ", and a client is waiting"
+        event, view = yield status
         if isinstance(event, Halted) and event.server == leader:
             has_halted = True
         if isinstance(event, Completed) and event.ok and has_halted and event.attempts > 1:
@@ -98,7 +99,7 @@ def judge_damaged_disk(start: ClusterView) -> Judge:
         event, _ = yield "No server has refused to start"
         # A server whose log is too short halts only after it has started.
         if isinstance(event, Halted) and not event.reason.startswith(LOG_TOO_SHORT):
-            return f"{event.server} refuses to start: {event.reason}"
+            return f"{event.server} refused to start: {event.reason}"
 
 
 @owns_clock

@@ -42,7 +42,7 @@ def judge_removed_entries(start: ClusterView) -> Judge:
             # An entry without a client, such as a leader's no-op, is not a command.
             command_count = sum(entry.client_id != "" for _, entry in entries)
             most_removed = max(most_removed, command_count)
-    return "A server has removed three uncommitted entries. Clients may send their commands again"
+    return f"A server removed {most_removed} uncommitted commands. Clients may send them again"
 
 
 @owns_clock
@@ -61,9 +61,9 @@ def solve_removed_entries(cluster: Cluster) -> None:
 
 def judge_missing_entry(start: ClusterView) -> Judge:
     while True:
-        event, _ = yield "No follower has refused entries yet"
+        event, _ = yield "No follower has refused entries after a gap yet"
         if isinstance(event, AppendRefused) and event.reason is Reason.LOG_GAP:
-            return f"{event.server} has no entry {event.prev_log_index}, so it refuses what follows"
+            return f"{event.server} lacked entry {event.prev_log_index}, and refused what followed"
 
 
 @owns_clock

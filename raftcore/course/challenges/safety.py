@@ -49,7 +49,7 @@ def judge_figure_7(start: ClusterView) -> Judge:
             and start.servers[event.server].log.last_index < 10
         ):
             entries = counted(start.servers[event.server].log.last_index, "entry", "entries")
-            return f"{event.server} leads with {entries}"
+            return f"{event.server}, which began with {entries}, has won term {event.term}"
 
 
 @owns_clock
@@ -65,11 +65,8 @@ def judge_figure_8(start: ClusterView) -> Judge:
     """Solved when a server removes an entry that was once on a majority of the servers."""
     views = StepViews(start)
     entries_on_majority = set[tuple[Index, Term]]()
+    status = "No entry has been copied to a majority yet"
     while True:
-        if entries_on_majority:
-            status = "An entry is on a majority of the servers"
-        else:
-            status = "No such entry yet"
         event, view = yield status
         views.absorb(view)
         if isinstance(event, EntriesAppended):
@@ -81,6 +78,7 @@ def judge_figure_8(start: ClusterView) -> Judge:
                 }
                 if is_quorum(view.configuration, holders):
                     entries_on_majority.add((index, entry.term))
+                    status = f"Entry {index} of term {entry.term} has reached a majority"
         if isinstance(event, LogTruncated):
             for index, entry in removed_entries(views.before, event):
                 if (index, entry.term) in entries_on_majority:
@@ -111,7 +109,7 @@ def solve_figure_8(cluster: Cluster) -> None:
 def judge_figure_8_e(start: ClusterView) -> Judge:
     """Solved when index 2 is committed with its entry from term 2, rather than S5's entry."""
     while True:
-        event, view = yield "Entry 2 is not committed"
+        event, view = yield "Entry 2 of term 2 is not committed"
         if (
             isinstance(event, Committed)
             and event.index > 1

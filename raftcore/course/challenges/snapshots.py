@@ -40,7 +40,7 @@ These settings make that just one entry, so a follower that has missed two needs
 
 def judge_needed_snapshot(start: ClusterView) -> Judge:
     while True:
-        event, _ = yield "No follower has needed a snapshot"
+        event, _ = yield "No follower has installed a snapshot yet"
         if isinstance(event, SnapshotInstalled):
             return (
                 f"{event.server} has installed a snapshot up to entry {event.last_included_index}"
@@ -73,7 +73,7 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
             is_new = view.servers[event.target].log.base_index < event.message.last_included_index
             if is_new and event.target not in receivers:
                 receivers.add(event.target)
-                status = f"{event.target} has a piece of the snapshot"
+                status = f"{event.target} has received a piece of the snapshot"
         elif isinstance(event, Crashed) and event.server in receivers:
             crashed_receivers.add(event.server)
             status = f"{event.server} crashed during a transfer"

@@ -8,7 +8,7 @@ model solutions, and `par` is the number of actions that they need.
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
-from raftcore.course.challenges.judges import until_it_lasts
+from raftcore.course.challenges.judges import leader_status, until_it_lasts
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -30,23 +30,27 @@ from raftcore.vocabulary.events import Acted, Completed, Crashed, RoleChanged
 def judge_fast_failover(start: ClusterView) -> Judge:
     leader = start.leader
     crash = None
-    status = f"{start.leader} leads"
+    view = start
+    latest_news = ""
     term_at_crash = 0
     while True:
-        event, view = yield status
+        event, view = yield latest_news or leader_status(view)
         if isinstance(event, Crashed) and event.server == leader:
             crash = event
-            status = f"{leader} has crashed"
+            latest_news = f"{leader} has crashed"
             term_at_crash = max(server.current_term for server in view.servers.values())
         if isinstance(event, RoleChanged) and event.role is LEADER:
             leader = event.server
-            status = f"{event.server} leads"
+            latest_news = ""
             if crash:
                 failover_ms = event.at_ms - crash.at_ms
                 if failover_ms < 150 and event.term > term_at_crash:
-                    return f"{leader} leads {failover_ms:.0f} ms after the crash"
+                    return f"{leader} won {failover_ms:.0f} ms after the crash"
                 crash = None
-                status = f"{leader} leads, but only after {failover_ms:.0f} ms"
+                if event.term > term_at_crash:
+                    latest_news = f"{leader} won, but only after {failover_ms:.0f} ms"
+                else:
+                    latest_news = f"{leader} won, but its election began before the crash"
 
 
 @owns_clock
@@ -76,7 +80,7 @@ def judge_endless_elections(start: ClusterView) -> Judge:
             latest_term = max(latest_term, event.term)
             if event.role is LEADER:
                 leaderless_terms = 0
-    return "Ten terms have begun, and none had a leader"
+    return "Ten terms began, and nobody was elected in that time"
 
 
 @owns_clock
@@ -91,6 +95,7 @@ def solve_endless_elections(cluster: Cluster) -> None:
 def judge_availability(start: ClusterView) -> Judge:
     since_ms = None  # the time of the latest election or change of timing
     has_answer = False  # whether a client was answered since the latest change of timing
+    has_new_timing = False
     status = "Change the timing first"
     while True:
         event, view = yield status
@@ -99,6 +104,7 @@ def judge_availability(start: ClusterView) -> Judge:
         if isinstance(event, Acted) and isinstance(event.action, SetConfig):
             since_ms = view.at_ms
             has_answer = False
+            has_new_timing = True
         elif isinstance(event, RoleChanged) and event.role is LEADER:
             since_ms = view.at_ms
         if since_ms is None:
@@ -107,12 +113,16 @@ def judge_availability(start: ClusterView) -> Judge:
             has_answer = True
         if has_answer:
             status = "Let ten seconds pass without an election"
+        elif view.pending:
+            status = "A client is waiting for its answer"
+        elif has_new_timing:
+            status = "No client has had an answer with this timing. Send a command"
         else:
-            status = "No client has had an answer since then. Send a command"
+            status = "Change the timing first"
         if has_answer and view.at_ms >= since_ms + 10_000 and view.leader:
             return (
-                f"{view.leader} has led for ten seconds and clients get answers, "
-                "although 30 % of the messages are lost"
+                f"{view.leader} led for ten seconds and a client got its answer, "
+                "although messages were lost"
             )
 
 
@@ -137,13 +147,13 @@ def solve_availability(cluster: Cluster) -> None:
 
 
 def judge_slow_clock(start: ClusterView) -> Judge:
-    view = yield from until_it_lasts(
+    yield from until_it_lasts(
         lambda view: len(view.leaders) >= 2,
         100,
         before="No more than one leader",
-        during="Two servers are leading. Keep it that way a little longer",
+        during="More than one server leads. Keep it that way a little longer",
     )
-    return f"{' and '.join(sorted(server.id for server in view.leaders))} have both led for 100 ms"
+    return "For 100 ms, more than one server led"
 
 
 @owns_clock
@@ -157,7 +167,10 @@ def solve_slow_clock(cluster: Cluster) -> None:
 TIMING = (
     ChallengeSpec(
         name="Fast failover",
-        goal="Get a new leader less than 150 ms after the old one crashes.",
+        goal=(
+            "Get a new leader less than 150 ms after the old one crashes. With pre-vote, an "
+            "election takes two round trips."
+        ),
         start=lambda seed: cluster_with_leader(seed, config=PRODUCTION),
         allowed=(SetConfig, Crash),
         budget=7,

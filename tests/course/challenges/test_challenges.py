@@ -133,7 +133,7 @@ def test_removed_commands_are_not_called_lost_since_their_clients_send_them_agai
     challenge.solution(cluster)
     cluster.run_for(2_000)
     assert [answer.ok for answer in cluster.view.completed[-3:]] == [True] * 3
-    assert verify(cluster, challenge).text == Mentions("uncommitted entries … again")
+    assert verify(cluster, challenge).text == Mentions("uncommitted commands … again")
 
 
 def test_a_fast_failover_promises_a_leader_sooner_but_no_answer() -> None:

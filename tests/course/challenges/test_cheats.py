@@ -82,7 +82,7 @@ def test_crashed_servers_are_not_a_partition() -> None:
     cluster = start("No majority")
     for name in ("S1", "S2", "S3"):
         cluster.crash(name)
-    assert tried(cluster, "No majority").text.startswith("Not allowed here: crash.")
+    assert tried(cluster, "No majority").text.startswith("Not allowed here: Crash.")
 
 
 def test_a_leader_whose_messages_are_cut_is_not_deaf() -> None:

@@ -47,7 +47,7 @@ def test_an_action_that_is_not_allowed_does_not_count(cluster: Cluster) -> None:
     CHALLENGE.solution(cluster)
     judged = verify(cluster, "Two leaders")
     assert not judged.solved
-    assert re.search("^Not allowed.*time out", judged.text)
+    assert re.search("^Not allowed.*Time out", judged.text)
 
 
 def test_what_follows_the_solution_does_not_matter(cluster: Cluster) -> None:

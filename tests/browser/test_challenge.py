@@ -2,12 +2,13 @@
 
 from playwright.sync_api import Page, expect
 
-from browser.lab_page import LIMIT_MS, button, opened, server
+from browser.lab_page import LIMIT_MS, button, open_tab, opened, server
 
 CELL = """from widgets.course import Challenge
 lab = Challenge("Two leaders", seed=3)
 lab.speed = 1 / 3
 lab"""
+NOT_ALLOWED = "This challenge does not allow it"
 
 
 def test_a_challenge_is_solved_and_started_again(notebook: Page):
@@ -46,7 +47,7 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     expect(lab.locator(".rl-lab-narration .rl-row-text:visible")).to_contain_text("S4")
     expect(panel.locator(".rl-long-form")).to_be_visible()
     button(lab, "play").click()
-    expect(status).to_contain_text("Solved. S4 leads term 1, and", timeout=LIMIT_MS)
+    expect(status).to_contain_text("Solved. S4 led term 1 while", timeout=LIMIT_MS)
     expect(panel).to_contain_text("10 of 10 points")
     expect(panel.locator(".rl-task")).to_be_hidden()  # it would cover the second leader
     panel.get_by_role("button", name="Lesson").click()
@@ -59,3 +60,35 @@ def test_the_menus_offer_only_what_the_challenge_allows(notebook: Page):
     button(lab, "partition-menu").click()  # it allows Isolate, but not Partition
     for name in ("in the minority", "Choose the sides"):
         expect(lab.locator(".rl-command").get_by_role("button", name=name)).to_be_disabled()
+
+
+def test_forbidden_controls_are_disabled_and_say_why(notebook: Page):
+    lab = opened(notebook, CELL.replace("Two leaders", "Expired on arrival"))
+    forbidden = f'[title="{NOT_ALLOWED}"]:disabled'
+    button(lab, "submit").click()
+    open_tab(lab, "Messages")
+    expect(button(lab, "DropMessage").first).to_be_enabled(timeout=LIMIT_MS)
+    others = ".rl-messages [data-do]:not([data-do=DropMessage], [data-do=unfold])"
+    expect(lab.locator(f"{others}:not({forbidden})")).to_have_count(0)
+    open_tab(lab, "Links")
+    expect(lab.locator(".rl-matrix button").first).to_be_visible(timeout=LIMIT_MS)
+    controls = ":is(.rl-matrix, .rl-shapes, .rl-dials) :is(button, input)"
+    expect(lab.locator(f"{controls}:not({forbidden})")).to_have_count(0)
+    for name in ("workload", "faults", "recipes"):
+        expect(lab.locator(f"[data-do={name}]{forbidden}")).to_have_count(1)
+    server(lab, "S1").click()
+    lab.keyboard.press("c")
+    expect(lab.locator(".rl-refusal")).to_have_text(NOT_ALLOWED)
+
+
+def test_the_timing_is_in_reach_and_says_why_it_stops(notebook: Page):
+    lab = opened(notebook, CELL.replace("Two leaders", "Fast failover"))
+    open_tab(lab, "Links")
+    timeout = lab.get_by_role("spinbutton", name="election timeout")
+    expect(timeout).to_have_value("150", timeout=LIMIT_MS)
+    assert timeout.bounding_box()["y"] < lab.locator(".rl-matrix").bounding_box()["y"]
+    timeout.fill("20")
+    timeout.press("Enter")
+    expect(lab.locator(".rl-refusal")).to_contain_text("longer than the heartbeat")
+    expect(timeout).to_have_value("51", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-challenge")).to_contain_text("Actions used: 1", timeout=LIMIT_MS)

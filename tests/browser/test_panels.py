@@ -85,7 +85,7 @@ def test_links_are_cut_healed_and_changed_in_the_matrix(lab: Page):
 
     timing = lab.get_by_role("group", name="timing of the whole cluster")
     expect(timing).to_contain_text("as §5.6 requires")
-    timing.get_by_label("latency").fill("100")
+    timing.get_by_role("slider", name="latency").fill("100")
     expect(timing).to_contain_text("Elections may fail again and again", timeout=LIMIT_MS)
 
 

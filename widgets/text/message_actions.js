@@ -34,6 +34,7 @@ export const MESSAGES = {
       "Let every new message between servers wait here until you deliver it: " +
       "each link takes 100 s.",
   },
+  isHeld: "This message is already held.",
   held: "held",
   waits: "waits",
 };

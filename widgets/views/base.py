@@ -10,7 +10,7 @@ moment shown. A command is a dict that the browser sends after a click or a key 
 """
 
 from abc import abstractmethod
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from threading import RLock
 from typing import Any, Self, TypeAlias
 
@@ -67,6 +67,7 @@ class View(BrowserWidget, FrameObserver):
     __all__: tuple[str, ...] = ("close", "layout")
 
     _player: Player | None = None
+    _available_commands: list[str] | None = None
 
     state = json_dict()
     answer = traitlets.Dict().tag(sync=True)
@@ -93,6 +94,11 @@ class View(BrowserWidget, FrameObserver):
 
     def __repr__(self) -> str:
         return summary(self)
+
+    def restrict(self, available_commands: Iterable[str] | None) -> Self:
+        """Offer only the actions with these names, or all for None. Call it before any frame."""
+        self._available_commands = None if available_commands is None else list(available_commands)
+        return self
 
     # ---- what a subclass defines
 

@@ -1,14 +1,18 @@
 """The lab of a challenge judges the run that is shown, up to the moment shown."""
 
+import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from helpers.mentions import Mentions
 
+import widgets
 from raftcore import Cluster
 from raftcore.actions import Crash
 from raftcore.cluster.shared_run import SharedRun
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
+from raftcore.course.challenges.challenge import name_action
 from raftcore.recipes import RECIPES
 from raftcore.staging import cluster_with_leader
 from raftcore.vocabulary.errors import ConfigError
@@ -83,6 +87,24 @@ def test_it_shows_the_points_when_it_is_solved(lab: Challenge) -> None:
 
 def test_it_says_what_earns_full_points_and_what_the_limit_is(lab: Challenge) -> None:
     assert panel(lab)["scoring"] == Mentions("1 action … 10 points … limit … 4 actions")
+
+
+@pytest.mark.parametrize(
+    ("name", "points"), [("Chosen leader", 9), ("Two leaders", 7), ("Figure 8", 5)]
+)
+def test_it_names_the_fewest_points_that_its_limit_allows(name: str, points: int) -> None:
+    with Challenge(name) as lab:
+        assert f"down to {points}." in str(panel(lab)["scoring"])
+
+
+def test_what_is_allowed_is_named_as_its_control_is() -> None:
+    scripts = Path(widgets.__file__).parent.glob("[tv]*/**/*.js")  # in text and views
+    source = "".join(script.read_text(encoding="utf-8") for script in scripts)
+    first_words = {*re.findall(r'"([A-Z][a-z]+)[" ]', source), "Links"}
+    for kind in {kind for challenge in CHALLENGES.values() for kind in challenge.allowed}:
+        labels = set(re.findall("[A-Z][a-z]+", name_action(kind)))
+        assert labels
+        assert labels <= first_words
 
 
 def test_the_past_has_its_own_status(lab: Challenge) -> None:

@@ -149,12 +149,15 @@ def _actions_text(action_count: int, challenge: ChallengeSpec) -> str:
 
 
 def _scoring_text(challenge: ChallengeSpec) -> str:
-    if challenge.par is None or challenge.par == challenge.budget:
+    if challenge.par is None or not challenge.is_within_budget(challenge.par + 1):
         text = f"A solution earns {MAX_POINTS} points."
     else:
+        least_points = (
+            MIN_POINTS if challenge.budget is None else challenge.points(challenge.budget)
+        )
         text = (
             f"A solution with at most {counted(challenge.par, 'action')} earns {MAX_POINTS} "
-            f"points. Each further action costs one, down to {MIN_POINTS}."
+            f"points. Each further action costs one, down to {least_points}."
         )
     if challenge.budget is None:
         return text

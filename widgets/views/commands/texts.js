@@ -19,7 +19,6 @@ export const COMMANDS = {
     "The client that sends the command. If it is still waiting for an earlier answer, another " +
     "client with the same links and region sends the command, or else the command has to wait.",
   submit: "Send the command (Enter)",
-  notAllowed: "This challenge does not allow it",
   example: "SET mykey myvalue",
   examples: "Examples",
   /** @param {string[]} names */

@@ -105,7 +105,9 @@ class Drawer(View):
         return {"title": title, "note": note.text, "alarming": note.alarming}
 
 
-def make_panels(player: Player, timeline: View) -> dict[str, View]:
+def make_panels(
+    player: Player, timeline: View, available_commands: tuple[str, ...] | None
+) -> dict[str, View]:
     """All panels, by the titles of their tabs. None is open at first."""
     panels = {
         "Events": EventFeed(),
@@ -117,7 +119,7 @@ def make_panels(player: Player, timeline: View) -> dict[str, View]:
         "Checks": ChecksPanel(),  # last, so that it stays in place while other tabs come and go
     }
     for title, panel in panels.items():
-        panel.follow(player)
+        panel.restrict(available_commands).follow(player)
         panel.add_class("rl-panel")
         if title in WIDE_PANELS:
             panel.add_class("rl-wide-panel")

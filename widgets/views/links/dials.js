@@ -1,7 +1,8 @@
 // The dials: latency, loss and timeouts of the whole cluster, which change while it runs.
 
-import { html, setAttributes } from "../../js/nodes.js";
-import { DIALS } from "./texts.js";
+import { explainRefusal, html, setAttributes, setAvailability } from "../../js/nodes.js";
+import { REFUSALS } from "../ring/menu_texts.js";
+import { DIAL_LIMITS, DIALS } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /**
@@ -75,36 +76,65 @@ export const DIAL_FIELDS = {
   },
 };
 
+/**
+ * A slider, and a box for the same number.
+ * @param {keyof typeof DIAL_FIELDS} name @param {Send} send
+ */
+function makeDial(name, send) {
+  const dial = DIAL_FIELDS[name];
+  const { label, about } = DIALS[name];
+  /** @type {TimingState} */
+  let timing;
+  const slider = html("input", { type: "range", min: 0, step: dial.step, "aria-label": label });
+  const box = html("input", {
+    type: "number",
+    min: 0,
+    max: dial.unit === "%" ? 100 : null,
+    step: "any",
+    required: true,
+    "aria-label": `${label}, ${dial.unit}`,
+  });
+  const node = html("div", {}, html("span", {}, label), box, dial.unit, slider);
+  slider.addEventListener("input", () => {
+    box.value = slider.value;
+  });
+  for (const input of [slider, box]) input.addEventListener("change", () => change(input));
+
+  /** @param {HTMLInputElement} input */
+  function change(input) {
+    if (!input.reportValidity()) return;
+    const fields = dial.change(input.valueAsNumber, timing);
+    send({ type: "SetConfig", ...fields });
+    const isStopped = dial.read({ ...timing, ...fields }) !== input.valueAsNumber;
+    if (isStopped && name in DIAL_LIMITS) explainRefusal(node, DIAL_LIMITS[name]);
+    showValue(); // Show the old value until the cluster has accepted the new one.
+  }
+
+  function showValue() {
+    const value = dial.read(timing);
+    setAttributes(slider, { max: Math.max(dial.max, value) });
+    slider.value = String(value);
+    box.value = String(Math.round(value * 10) / 10);
+  }
+
+  /** @param {TimingState} newTiming @param {string} refusal */
+  function update(newTiming, refusal) {
+    timing = newTiming;
+    const isFixed = timing.has_fixed_timeouts && TIMEOUT_DIALS.includes(name);
+    const reason = refusal || (isFixed ? REFUSALS.builtInOnly : "");
+    for (const input of [slider, box]) setAvailability(input, reason, about);
+    showValue();
+  }
+
+  return { node, update };
+}
+
 /** @param {Send} send */
 export function makeDials(send) {
   /** @type {TimingState} */
   let timing;
-  const dials = Object.entries(DIAL_FIELDS).map(([name, dial]) => {
-    const { label, about } = DIALS[/** @type {keyof typeof DIAL_FIELDS} */ (name)];
-    const output = html("output");
-    const input = html("input", {
-      type: "range",
-      min: 0,
-      max: dial.max,
-      step: dial.step,
-      "aria-label": label,
-    });
-    const show = (/** @type {number} */ value) =>
-      setAttributes(output, { text: `${Math.round(value * 10) / 10} ${dial.unit}` });
-    input.addEventListener("input", () => show(input.valueAsNumber));
-    input.addEventListener("change", () => {
-      send({ type: "SetConfig", ...dial.change(input.valueAsNumber, timing) });
-      reset(); // Show the old value until the cluster has accepted the new one.
-    });
-    const reset = () => {
-      const value = dial.read(timing);
-      setAttributes(input, { max: Math.max(dial.max, value) });
-      input.value = String(value);
-      input.disabled = timing.has_fixed_timeouts && TIMEOUT_DIALS.includes(name);
-      show(value);
-    };
-    return { node: html("label", { title: about }, label, input, output), input, reset };
-  });
+  const names = /** @type {(keyof typeof DIAL_FIELDS)[]} */ (Object.keys(DIAL_FIELDS));
+  const dials = names.map((name) => makeDial(name, send));
   const text = html("p", { role: "status" });
   const node = html(
     "div",
@@ -113,12 +143,12 @@ export function makeDials(send) {
     text,
   );
 
-  /** @param {TimingState} newTiming */
-  function update(newTiming) {
+  /** @param {TimingState} newTiming @param {string} refusal Why no dial can be used, or "". */
+  function update(newTiming, refusal) {
     // Reset the dials only after a change, or one that is being dragged would jump back.
     const hasChanged = JSON.stringify(newTiming) !== JSON.stringify(timing);
     timing = newTiming;
-    if (hasChanged) for (const dial of dials) dial.reset();
+    if (hasChanged) for (const dial of dials) dial.update(timing, refusal);
     setAttributes(text, { text: timing.text, class: timing.alarming ? "rl-alarming" : null });
   }
 

@@ -4,9 +4,10 @@
 // A link has two directions, each with its own settings. A shape is a preset for all links, such as
 // a star around one server.
 
-import { button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
+import { button, html, icon, reconcile, setAttributes, setAvailability } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
+import { refusal } from "../ring/server_controls.js";
 import { makeDials } from "./dials.js";
 import { makeLinkNumbers, sendChange } from "./link_numbers.js";
 import { allLinks, makeLegend, makeMatrix } from "./matrix.js";
@@ -33,6 +34,7 @@ class LinksPanel {
     // This selects the server that a shape is built around. Its value "" stands for the leader.
     this.server = html("select", { "aria-label": LINKS.server, title: LINKS.server });
     this.shapes = this.makeShapes();
+    this.refreshShapes = shareTabStop(this.shapes, "button");
     this.distances = html("p", { class: "rl-soft rl-distances" });
     const matrix = html(
       "section",
@@ -42,19 +44,19 @@ class LinksPanel {
       this.numbers.node,
       this.distances,
     );
-    const timing = html("section", {}, html("h4", {}, LINKS.timing), this.dials.node);
+    this.timing = html("section", {}, html("h4", {}, LINKS.timing), this.dials.node);
     root.classList.add("rl-list-panel");
-    root.append(html("div", { class: "rl-list-body" }, matrix, this.shapes, timing));
+    root.append(html("div", { class: "rl-list-body" }, matrix, this.shapes, this.timing));
     root.addEventListener("keydown", (event) => {
       if (event.key === "Escape" && this.openDirection) this.toggle(null);
     });
   }
 
   makeShapes() {
-    const buttons = Object.entries(SHAPES).map(([name, { label, about }]) =>
+    const buttons = Object.entries(SHAPES).map(([name, { label }]) =>
       button(label, {
-        title: about,
-        onclick: () => this.applyShape(/** @type {keyof typeof SHAPES} */ (name)),
+        "data-shape": name,
+        onclick: () => this.send(this.shapeCommand(/** @type {keyof typeof SHAPES} */ (name))),
       }),
     );
     const group = html(
@@ -62,7 +64,6 @@ class LinksPanel {
       { class: "rl-row rl-shapes", role: "group", "aria-label": LINKS.shapes },
       ...buttons,
     );
-    shareTabStop(group, "button")();
     const serverLabel = html(
       "label",
       { class: "rl-row" },
@@ -79,11 +80,21 @@ class LinksPanel {
   }
 
   /** @param {keyof typeof SHAPES} name */
-  applyShape(name) {
+  shapeCommand(name) {
     const { servers, leader, timing } = this.state;
     const chosen = this.server.value || leader || servers[0];
     const actions = SHAPE_ACTIONS[name]({ servers, chosen, healthy_delay_ms: timing.delay_ms });
-    this.send({ type: "TakeActions", actions, what: shapeText(name, chosen) });
+    return /** @type {const} */ ({ type: "TakeActions", actions, what: shapeText(name, chosen) });
+  }
+
+  /** Disables each shape that needs an action which is not offered. */
+  updateShapes() {
+    for (const node of this.shapes.querySelectorAll("button")) {
+      const name = /** @type {keyof typeof SHAPES} */ (node.dataset.shape);
+      const reasons = this.shapeCommand(name).actions.map(({ type }) => refusal(this.state, type));
+      setAvailability(node, reasons.find(Boolean) ?? "", SHAPES[name].about);
+    }
+    this.refreshShapes();
   }
 
   /**
@@ -116,9 +127,17 @@ class LinksPanel {
   update(state) {
     this.state = state;
     const links = allLinks(state);
+    const linkRefusal = refusal(state, "SetLink");
     this.matrix.update(state.servers, links, this.openDirection);
+    if (linkRefusal)
+      for (const node of this.matrix.node.querySelectorAll("button"))
+        setAvailability(node, linkRefusal, "");
     this.numbers.update(this.openDirection ? links.get(this.openDirection) : undefined);
-    this.dials.update(state.timing);
+    const timingRefusal = refusal(state, "SetConfig");
+    this.dials.update(state.timing, timingRefusal);
+    // Where the timing is all that may be changed, it must not be below the fold.
+    this.timing.classList.toggle("rl-first", !timingRefusal && linkRefusal !== "");
+    this.updateShapes();
     setAttributes(this.distances, {
       text: [LINKS.distance, ...state.distances].join("\n"),
       hidden: state.distances.length === 0,

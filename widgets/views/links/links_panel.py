@@ -27,6 +27,7 @@ class LinksPanel(View):
             "leader": leader.id if leader else None,
             "links": links(frame.view),
             "timing": timing_state(frame.view),
+            "available_commands": self._available_commands,
             "distances": [
                 f"{one} ↔ {other}: +{round_trip_ms / 2:g} ms"
                 for (one, other), round_trip_ms in frame.view.config.round_trips_ms

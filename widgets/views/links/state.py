@@ -32,6 +32,7 @@ class LinksState(TypedDict):
         links: The faulty directions.
         timing: The cluster's settings.
         distances: The one-way delay between each two regions, as text.
+        available_commands: The names of the actions to offer, such as "Crash"; None for all.
     """
 
     servers: list[ServerId]
@@ -39,3 +40,4 @@ class LinksState(TypedDict):
     links: list[LinkState]
     timing: TimingState
     distances: list[str]
+    available_commands: list[str] | None

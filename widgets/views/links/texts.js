@@ -82,6 +82,12 @@ export const DIALS = {
   },
 };
 
+/** Why a dial stops short of the value that was chosen. @type {Record<string, string>} */
+export const DIAL_LIMITS = {
+  timeout: "The election timeout must be longer than the heartbeat. Shorten the heartbeat first.",
+  heartbeat: "The heartbeat must be at least 1 ms, and shorter than the election timeout.",
+};
+
 /** @param {keyof typeof SHAPES} name @param {string} server */
 export function shapeText(name, server) {
   return name === "healed"

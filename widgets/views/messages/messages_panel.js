@@ -6,11 +6,19 @@
 // another way, by giving every link a very long delay.
 
 import { BY_HAND_MS } from "../../js/constants.js";
-import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
+import {
+  button,
+  html,
+  reconcile,
+  setAttributes,
+  setAvailability,
+  setHidden,
+} from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { DELAY_MS, MESSAGE_ACTIONS, MESSAGES } from "../../text/message_actions.js";
 import { directions } from "../links/network_shapes.js";
+import { refusal } from "../ring/server_controls.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /** @typedef {keyof typeof MESSAGE_ACTIONS} ActionName */
@@ -58,10 +66,10 @@ class MessagesPanel {
   }
 
   /**
-   * @param {string} name @param {{ label: string, about: string }} text @param {() => void} onclick
+   * @param {string} name @param {{ label: string }} text @param {() => void} onclick
    */
-  makeButton(name, { label, about }, onclick) {
-    return button(label, { "data-do": name, title: about, onclick });
+  makeButton(name, { label }, onclick) {
+    return button(label, { "data-do": name, onclick });
   }
 
   /**
@@ -100,7 +108,13 @@ class MessagesPanel {
     this.state = state;
     const { messages, playing, more } = state;
     const heldCount = messages.filter((message) => message.deliver_ms === null).length;
-    setAttributes(this.holdAll, { disabled: heldCount === messages.length && more === 0 });
+    const noneToHold = heldCount === messages.length && more === 0 ? MESSAGES.none : "";
+    const { holdAll, releaseAll, byHand } = MESSAGES;
+    setAvailability(this.holdAll, refusal(state, "HoldMessage") || noneToHold, holdAll.about);
+    setAvailability(this.releaseAll, refusal(state, "ReleaseMessage"), releaseAll.about);
+    // Delivery by hand changes the links, and is of no use if nothing may be delivered.
+    const byHandRefusal = refusal(state, "SetLink") || refusal(state, "ReleaseMessage");
+    setAvailability(this.byHand, byHandRefusal, byHand.about);
     setHidden(this.releaseAll, heldCount === 0);
     setAttributes(this.byHand, { "aria-pressed": String(this.isByHand) });
     let hint = "";
@@ -141,10 +155,9 @@ class MessagesPanel {
       "data-message": id,
       onclick,
     });
-    const actions = Object.entries(MESSAGE_ACTIONS).map(([type, { label, about }]) =>
+    const actions = Object.entries(MESSAGE_ACTIONS).map(([type, { label }]) =>
       button(label, {
         "data-do": type,
-        title: about,
         "aria-label": `${label}: ${name}`,
         onclick: () => this.act(/** @type {ActionName} */ (type), id),
       }),
@@ -183,11 +196,14 @@ class MessagesPanel {
     setAttributes(selectButton, { "aria-pressed": String(isSelected) });
     setAttributes(reason, { text: folded });
     for (const action of actions) {
-      const name = /** @type {string} */ (action.getAttribute("data-do"));
-      setAttributes(action, {
-        hidden: RARE_ACTIONS.has(name) && !isSelected,
-        disabled: isHeld && IN_FLIGHT_ACTIONS.has(name),
-      });
+      const name = /** @type {ActionName} */ (action.getAttribute("data-do"));
+      const heldRefusal = isHeld && IN_FLIGHT_ACTIONS.has(name) ? MESSAGES.isHeld : "";
+      setAttributes(action, { hidden: RARE_ACTIONS.has(name) && !isSelected });
+      setAvailability(
+        action,
+        refusal(this.state, name) || heldRefusal,
+        MESSAGE_ACTIONS[name].about,
+      );
     }
   }
 

@@ -39,6 +39,7 @@ class MessagesPanel(View):
             # From the slowest link's delay, the browser tells whether delivery is by hand.
             "delay_ms": max((link.delay_ms[0] for link in view.links.values()), default=0.0),
             "healthy_delay_ms": list(view.config.delay_ms),
+            "available_commands": self._available_commands,
         }
 
 

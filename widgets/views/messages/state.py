@@ -30,6 +30,7 @@ class MessagesState(TypedDict):
     Attributes:
         more: How many are not listed.
         delay_ms: The minimum delay of the slowest link.
+        available_commands: The names of the actions to offer, such as "Crash"; None for all.
     """
 
     now_ms: float
@@ -39,3 +40,4 @@ class MessagesState(TypedDict):
     servers: list[ServerId]
     delay_ms: float
     healthy_delay_ms: list[float]
+    available_commands: list[str] | None

@@ -44,9 +44,9 @@ class LevelSelect {
     this.node = makeSelect(attributes, ...options, this.customOption);
   }
 
-  /** @param {number} level @param {boolean} canContinue */
-  update(level, canContinue) {
-    setAvailability(this.node, canContinue ? "" : PLAYBACK.readOnly, this.about);
+  /** @param {number} level @param {string} refusal Why it can't be changed, or "". */
+  update(level, refusal) {
+    setAvailability(this.node, refusal, this.about);
     if (level === this.level) return;
     this.level = level;
     setAttributes(this.node, { class: level ? "rl-on" : null });

@@ -213,6 +213,7 @@ class PlaybackBar(View, PlayerTraits):
             "recipe": next(
                 (branch.recipe for branch in frame.lab.branches if branch.number == frame.run), ""
             ),
+            "available_commands": self._available_commands,
             "undo_text": frame.lab.undo_text,
             "clipboard": {"text": frame.lab.clipboard.text, "number": frame.lab.clipboard.number},
         }

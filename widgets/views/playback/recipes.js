@@ -15,7 +15,7 @@ export class Recipes {
     this.recipes = recipes;
     this.send = send;
     this.name = ""; // The name of the recipe that the current run began with.
-    this.opener = button("Recipes", { "data-do": "recipes", title: RECIPES.title });
+    this.opener = button("Recipes", { "data-do": "recipes" });
     const groups = [...new Set(recipes.map(({ group }) => group))];
     const menu = html(
       "div",

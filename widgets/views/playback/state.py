@@ -34,6 +34,7 @@ class PlaybackState(TypedDict):
         settings: How the runs shown differ from the paper's Raft, in words, or "".
         recipe: The name of the recipe that the run began with, or "".
         undo_text: What Undo would take back, or "".
+        available_commands: The names of the actions to offer, such as "Crash"; None for all.
     """
 
     frame: int
@@ -53,6 +54,7 @@ class PlaybackState(TypedDict):
     recipe: str
     undo_text: str
     clipboard: ClipboardState
+    available_commands: list[str] | None
 
 
 class OverviewState(TypedDict):

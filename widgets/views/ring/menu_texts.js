@@ -11,6 +11,7 @@ export function downText(server) {
 
 /** The reasons for which a control can be disabled. */
 export const REFUSALS = {
+  notAllowed: "This challenge does not allow it",
   builtInOnly: "only the built-in Raft can do this, and this cluster runs another one",
   noLeaderForChange: "no leader is running now, and only a leader can do this",
   otherChange: "another membership change is in progress",

@@ -34,6 +34,14 @@ export function isAvailable(state, type = "") {
 }
 
 /**
+ * The reason for disabling a control if none of these actions is offered, and otherwise "".
+ * @param {Pick<RingState, "available_commands">} state @param {(string | undefined)[]} types
+ */
+export function refusal(state, ...types) {
+  return types.some((type) => isAvailable(state, type)) ? "" : REFUSALS.notAllowed;
+}
+
+/**
  * Whether the menu of these servers has the control now.
  * @param {Control} control @param {ServerState[]} selected @param {RingState} state
  */

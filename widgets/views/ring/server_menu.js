@@ -3,7 +3,7 @@
 
 import { button, explainRefusal, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 import { aboutControl, CONTROL_TEXTS } from "../../text/controls.js";
-import { MENU, SELECT_FIRST } from "./menu_texts.js";
+import { MENU, REFUSALS, SELECT_FIRST } from "./menu_texts.js";
 import { isAvailable, isOffered, MAIN, SECTIONS } from "./server_controls.js";
 import { conditionText, progressText, votedForText } from "./texts.js";
 
@@ -85,9 +85,10 @@ export class ServerMenu {
 
   /** Why a control can't be used now, or "". @param {Control} control */
   refusalOf(control) {
-    const { selected } = this;
+    const { selected, state } = this;
+    if (!isAvailable(state, control.type)) return REFUSALS.notAllowed;
     if (!control.needsNoServer && selected.length === 0) return SELECT_FIRST;
-    return control.refuses?.(selected, this.state) ?? "";
+    return control.refuses?.(selected, state) ?? "";
   }
 
   /** @param {Control[]} controls */
@@ -150,6 +151,7 @@ export class ServerMenu {
    */
   key(name, state) {
     this.state = state;
+    if (state.available_commands?.length === 0) return false; // This ring is only a picture.
     const hasMore = SECTIONS.some(({ controls }) =>
       controls.some((control) => isAvailable(state, control.type)),
     );
@@ -159,9 +161,7 @@ export class ServerMenu {
       return true;
     }
     // Controls can share a key. For example, "p" pauses running servers and resumes paused ones.
-    const keyControls = [...this.buttons.keys()].filter(
-      (control) => control.key === name && isAvailable(state, control.type),
-    );
+    const keyControls = [...this.buttons.keys()].filter((control) => control.key === name);
     const usableControls = keyControls.filter((control) => !this.refusalOf(control));
     if (usableControls.length) this.act(usableControls);
     else if (keyControls.length) explainRefusal(this.node, this.refusalOf(keyControls[0]));

@@ -249,12 +249,12 @@ def slow_follower() -> Cluster:
     "Replication",
     "Figure 7",
     (
-        "S1 is about to lead. It makes all other logs, those of the followers (a) to (f), match "
+        "S1 is about to lead. It makes the logs of S2 to S7, the figure's six followers, match "
         "its own (§5.3)."
     ),
 )
 def figure_7() -> Cluster:
-    cluster = Cluster(7, seed=42, logs=FIGURE_7, config=PRODUCTION)  # only S1 times out
+    cluster = Cluster(7, seed=42, logs=FIGURE_7)  # only S1 times out
     run_to_next_election(cluster)
     return cluster
 
@@ -268,7 +268,7 @@ def figure_7() -> Cluster:
     ),
 )
 def figure_8() -> Cluster:
-    cluster = Cluster(5, RECIPE_SEED, logs=FIGURE_8_C, config=PRODUCTION)
+    cluster = Cluster(5, RECIPE_SEED, logs=FIGURE_8_C)
     cluster.crash("S1")
     run_to_next_election(cluster)
     return cluster

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from helpers.raft_network import terms_of
 
-from raftcore import Cluster, Role
+from raftcore import Cluster, Config, Role
 from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import Reason
 from raftcore.recipes import RECIPES
@@ -279,3 +279,12 @@ def test_by_hand_nothing_happens_until_someone_acts() -> None:
     cluster.release_message(min(cluster.view.messages))
     cluster.run_for(50)
     assert [server.id for server in cluster.view.leaders] == ["S1"]
+
+
+@pytest.mark.parametrize("name", [name for name in RECIPES if name.startswith("Figure")])
+def test_a_figure_of_the_paper_uses_the_papers_raft_and_needs_one_election(name: str) -> None:
+    cluster = RECIPES[name].cluster()
+    assert cluster.config == Config()
+    cluster.run_for(1_000)
+    assert len(cluster.recording.elections) == 1
+    assert "(a)" not in RECIPES[name].watch  # the screen has only the names S1, S2 and so on

@@ -19,6 +19,7 @@ from raftcore.recording.table_schemas import (
     MESSAGE_ENDS,
     MESSAGES,
     TIME,
+    VOTE_ANSWERS,
     CategoryValues,
     NullableIntegers,
     encode_categories,
@@ -26,6 +27,7 @@ from raftcore.recording.table_schemas import (
     to_frame,
 )
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -33,6 +35,7 @@ from raftcore.vocabulary.messages import (
     ClientRequest,
     Message,
     Opaque,
+    RequestVoteReply,
 )
 
 
@@ -98,6 +101,7 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     is_append = is_kind(rows, sent_positions, AppendEntries)
     columns["prev_log_index"] = NullableIntegers(rows.numbers("index")[sent_positions], is_append)
     columns["answer"] = _append_answers(rows, sent_positions)
+    columns["vote"] = _votes(rows, sent_positions)
     columns["sequence_num"] = _sequence_nums(rows, sent_positions)
     return to_frame(MESSAGES, columns | _opaque_columns(rows, sent_positions))
 
@@ -115,6 +119,16 @@ def _append_answers(rows: EventRows, sent_positions: Array) -> CategoryValues:
     codes = np.full(len(sent_positions), -1, dtype=np.int8)
     codes[is_reply] = [event.message.success for event in events]
     return CategoryValues(codes, APPEND_ANSWERS)
+
+
+def _votes(rows: EventRows, sent_positions: Array) -> CategoryValues:
+    """Whether each reply to a request for a vote or a pre-vote grants it."""
+    is_reply = is_kind(rows, sent_positions, RequestVoteReply)
+    is_reply |= is_kind(rows, sent_positions, PreVoteReply)
+    events = rows.events_at(ev.MessageSent, sent_positions[is_reply])
+    codes = np.full(len(sent_positions), -1, dtype=np.int8)
+    codes[is_reply] = [event.message.vote_granted for event in events]
+    return CategoryValues(codes, VOTE_ANSWERS)
 
 
 def _sequence_nums(rows: EventRows, sent_positions: Array) -> NullableIntegers:

@@ -19,6 +19,7 @@ ANSWERS = {
     "recording.stores": "server key value",
     "recording.entries": "index command status commit_latency_ms",
     "recording.log": "server index term command committed_at_ms",
+    "recording.progress": "at_ms follower next_index match_index",
     "recording.operations": "client command outcome result latency_ms",
     "recording.pre_votes": "server outcome",
     "recording.elections": "term winner duration_ms",

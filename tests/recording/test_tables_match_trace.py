@@ -25,6 +25,7 @@ SORTED_BY = {
     "servers": "from_ms",
     "messages": "sent_at_ms",
     "log": "appended_at_ms",
+    "progress": "at_ms",
     "operations": "submitted_at_ms",
     "elections": "from_ms",
     "outages": "from_ms",

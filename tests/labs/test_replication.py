@@ -117,11 +117,16 @@ def test_the_steps_show_both_refusals_and_how_next_goes_back():
     assert Mentions("S2 refuses … lacks … index 4") in sentences
     assert Mentions("S3 deletes entries 3–4") in sentences
     assert sentences[-1] == Mentions("confirmed entry 5 … S1 commits")
-    assert list(dict.fromkeys(next_indexes)) == [5, 3]
+    assert list(dict.fromkeys(next_indexes)) == [5, 4, 3]
+
+
+def test_fast_backtracking_saves_a_step(capsys):
+    cluster_of(LAB, 4)
+    assert capsys.readouterr().out.splitlines() == ["one by one: 5 4 3 6", "fast: 5 3 6"]
 
 
 def test_a_leader_without_the_uncommitted_entry_replaces_it():
-    student = Student(experiment(LAB, 4))
+    student = Student(experiment(LAB, 5))
     sentences = student.step_until(lambda: student.logs["S1"] != "1 1")
     assert Mentions("S1 refuses … vote for S5") in sentences
     assert sentences[-1] == Mentions("S1 deletes entry 2")
@@ -130,7 +135,7 @@ def test_a_leader_without_the_uncommitted_entry_replaces_it():
 
 
 def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
-    student = Student(experiment(LAB, 4))
+    student = Student(experiment(LAB, 5))
     student.click("TimeOut", server="S1")
     student.step_until(lambda: student.logs["S5"] != "1")
     assert student.sentence == Mentions("S5 … entries 2–3 … S1")
@@ -147,7 +152,7 @@ def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
 
 @on_any_machine
 def test_a_leader_that_waits_for_nobody_breaks_its_promise(slice_ms: float):
-    student = Student(experiment(LAB, 5), slice_ms)
+    student = Student(experiment(LAB, 6), slice_ms)
     assert not student.notice, "the lab would stop before anything has happened"
     student.play_to_stop()
     assert student.sentence == Mentions("S2 committed index 2 … voters … only S2")

@@ -49,7 +49,7 @@ def test_the_violations_of_a_planted_bug_mark_the_entries_that_they_name(number:
 
 
 def test_a_command_that_is_applied_twice_has_both_entries_marked_and_not_the_no_op_between():
-    cluster = cluster_of("02_replication.ipynb", 4)
+    cluster = cluster_of("02_replication.ipynb", 5)
     cluster.time_out("S1")
     cluster.run_for(800)
     assert "at index 2 and at index 4" in cluster.violations[0].sentence
@@ -57,7 +57,7 @@ def test_a_command_that_is_applied_twice_has_both_entries_marked_and_not_the_no_
 
 
 def test_an_entry_that_replaces_a_marked_one_is_not_marked():
-    cluster = cluster_of("02_replication.ipynb", 5)
+    cluster = cluster_of("02_replication.ipynb", 6)
     cluster.run_for(100)
     assert final_marks(cluster) == {("S2", 2)}
     cluster.run_until(lambda cluster: cluster.leader == "S5")

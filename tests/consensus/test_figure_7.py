@@ -7,6 +7,7 @@ tests/transcripts/figure_07.txt shows the same repair with hints.
 import pytest
 from helpers.raft_network import RULES_WITHOUT_NO_OP, RaftNetwork
 
+from raftcore import FIGURE_2
 from raftcore.vocabulary.events import AppendRefused
 
 LEADER_LOG = "1 1 1 4 4 5 5 6 6 6"
@@ -23,13 +24,9 @@ FOLLOWERS = [
 
 
 @pytest.mark.parametrize("log, refusals", FOLLOWERS)
-def test_next_index_decrements_once_for_each_refusal(
-    log: str, refusals: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(
-        "raftcore.consensus.replication.backtrack", lambda _log, reply: reply.prev_log_index
-    )
-    network = RaftNetwork(3, RULES_WITHOUT_NO_OP, {"S1": LEADER_LOG, "S2": log}, term=7)
+def test_next_index_decrements_once_for_each_refusal(log: str, refusals: int) -> None:
+    logs = {"S1": LEADER_LOG, "S2": log}
+    network = RaftNetwork(3, RULES_WITHOUT_NO_OP, logs, term=7, config=FIGURE_2)
     network.elect("S1", heard_by="S3")
     network.propose("S1", "new", heard_by="S2")
 

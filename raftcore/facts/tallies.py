@@ -8,9 +8,10 @@ from collections.abc import Container, Mapping
 
 from msgspec import Struct
 
+from raftcore.facts.reach import reachable_voters
 from raftcore.trace.fold import VoteReply, is_for_present_request
 from raftcore.trace.view import ClusterView, ServerView, confirmed_indexes
-from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId
+from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId, Term
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.reasons import Reason
@@ -133,6 +134,30 @@ def votes(candidate: ServerView) -> Votes:
         refused=refused,
         arrived_refusals={name: refused[name] for name in refused if name in candidate.replies},
     )
+
+
+def split_vote(view: ClusterView, term: Term) -> dict[ServerId, Tally]:
+    """The votes of each candidate if the vote of this term is split (§5.2); or else nothing.
+
+    It is split once each candidate has the vote or a refusal of all the voters that it reaches, and
+    none has a majority, although together they have one.
+    """
+    tallies = {}
+    for server in view.servers.values():
+        if not server.alive or server.current_term != term:
+            continue
+        if server.role is LEADER or seeks_pre_votes(server):
+            return {}
+        if server.role is CANDIDATE:
+            election = votes(server)
+            answered = {*election.arrived.counted_voters, *election.refused}
+            voters = reachable_voters(view, server, server.configuration)
+            if election.cast.is_met or not answered.issuperset(voters):
+                return {}
+            tallies[server.id] = election.arrived
+    supporters = {name for count in tallies.values() for name in count.counted_voters}
+    would_win = all(tally(view.servers[name].configuration, supporters).is_met for name in tallies)
+    return tallies if would_win else {}
 
 
 def flying_votes(view: ClusterView, candidate: ServerView) -> set[ServerId]:

@@ -7,7 +7,7 @@ from typing import Any
 
 from wording import fault_claims
 from wording.account import Arrived, Server, carried, confirmed_index
-from wording.claims import Claims, listed, names, need
+from wording.claims import Claims, listed, names, need, numbers, shares
 from wording.scene import Scene, need_all, terms
 
 from raftcore.vocabulary import events as ev
@@ -79,7 +79,7 @@ def sends_its_vote(scene: Scene, voter: str, candidate: str) -> None:
     need(replies is None or any(it.message.vote_granted for it in replies), "it sends no vote")
 
 
-@claim("<S>'s (pre-)?vote reaches <S>(?:: <OF>)?")
+@claim("<S>'s (yes to the pre-)?vote reaches <S>(?:: <OF>)?")
 def a_vote_arrives(
     scene: Scene, voter: str, pre_vote: str | None, name: str, said: Shares | None
 ) -> None:
@@ -98,6 +98,17 @@ def a_vote_arrives(
         )
         need(fits, f"arrived: {listed(votes.delivered)}")
         need([total for _, total in said] == list(map(len, candidate.groups)), "other voters")
+
+
+@claim(r"The vote in term <N> is split: ([^.]*)\. Nobody has a majority")
+def the_vote_is_split(scene: Scene, term: int, text: str) -> None:
+    rivals = [it for it in scene.servers.values() if it.up and it.term == term]
+    need(names(text) == {it.name for it in rivals if it.role != "follower"}, "others campaign")
+    for name, said in re.findall(r"(S\d+) has ([^S]*)", text):
+        candidate = scene.in_role(name, "candidate", term)
+        votes = scene.account.votes(name, term, scene.end).delivered
+        need(candidate.shares(votes) == shares(said), f"arrived: {listed(votes)}")
+        need(not candidate.is_majority(votes), f"{name} has a majority")
 
 
 @claim("<S> leads term <N>, with the votes? of <TO>(?:: <OF>)?")
@@ -165,7 +176,7 @@ def learns_of_a_leader(scene: Scene, name: str, leader: str, term: int) -> None:
 
 
 @claim(
-    r"<S>(?: learns [^.]*, and| is no longer a voter,? (?:and|so it))? steps down",
+    r"<S>(?: (?:learns|takes) [^.]*, and| is no longer a voter,? (?:and|so it))? steps down",
     "No majority has answered <S> within an election timeout: it steps down",
 )
 def steps_down(scene: Scene, name: str) -> None:
@@ -444,6 +455,32 @@ def a_confirmation_arrives(scene: Scene, leader: str, follower: str, index: int)
     replies = _messages(scene, follower, leader, AppendEntriesReply)
     confirmed = list(map(confirmed_index, replies))
     need(max(confirmed) >= index, f"the reply confirms {confirmed}")
+
+
+@claim("Its own copy counts only once it is on disk")
+def has_not_stored_its_entry(scene: Scene) -> None:
+    need(scene.me.stored < len(scene.me.log), "its log is synced")
+
+
+@claim("<S>'s confirmation of entry <N> reaches <S>: <OF>")
+def counts_a_confirmation(scene: Scene, follower: str, index: int, name: str, said: Shares) -> None:
+    a_confirmation_arrives(scene, name, follower, index)
+    leader = scene.about(name)
+    arrived = scene.account.confirmations(leader, index, scene.end)
+    counts = [some for some, _ in said]
+    need(arrived.allows_counts(leader, counts), f"confirmed: {listed(arrived.delivered)}")
+
+
+@claim(r"<S>(?: has stored [^.]*|: [^.]*)\. Entry <N> needs ([^.]*)")
+def needs_confirmations(scene: Scene, name: str, index: int, text: str) -> None:
+    leader = scene.in_role(name, "leader")
+    arrived = scene.account.confirmations(leader, index, scene.end)
+    need(leader.commit < index, "it is committed")
+    allowed = [
+        [total // 2 + 1 - some for some, total in leader.shares(voters) if 2 * some <= total]
+        for voters in arrived
+    ]
+    need(numbers(text) in allowed, f"confirmed: {listed(arrived.delivered)}")
 
 
 def _need_confirmations(scene: Scene, name: str, index: int, said: Shares) -> Server:

@@ -5,7 +5,7 @@ faults. Whether an event is notable often depends on earlier ones, so small trac
 """
 
 from bisect import bisect_left
-from collections.abc import Callable, Container, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Sequence
 from itertools import chain
 from math import inf
 from typing import ClassVar, Literal, Self, TypeAlias, get_args
@@ -13,6 +13,7 @@ from typing import ClassVar, Literal, Self, TypeAlias, get_args
 from msgspec import Struct, field
 
 from raftcore._support.copying import copy_state
+from raftcore.facts.tallies import split_vote, tally
 from raftcore.trace.faults import FAULT_EVENTS, FaultTracker
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, LeadershipTracker
 from raftcore.trace.trace import Trace
@@ -22,12 +23,15 @@ from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
+    AppendEntries,
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
     RequestVoteReply,
 )
+from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.reasons import Reason
 from widgets.play.message_meaning import is_refusal_without_reason
 from widgets.play.run_checker import ViolationReport
@@ -52,12 +56,13 @@ NotableKind: TypeAlias = Literal[
     "vote",
     "answer",
     "retreat",
+    "progress",
 ]
 """If an event has two kinds, the one that comes first in this list is used."""
 
 _MessageTrackers: TypeAlias = dict[type, Callable[..., NotableKind | None]]
 
-STEP_ONLY_KINDS: frozenset[NotableKind] = frozenset({"vote", "answer", "retreat"})
+STEP_ONLY_KINDS: frozenset[NotableKind] = frozenset({"vote", "answer", "retreat", "progress"})
 """Steps stop at these, but they are not narrated while the lab plays.
 
 Each comes a few milliseconds after another notable event, whose sentence it would cut short.
@@ -87,10 +92,12 @@ QUIET_ACTIONS = (
 
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)
 
-ROUTINE_EVENTS = frozenset({events.TimerSet, events.Synced, events.Applied, events.QuorumHeard})
+ROUTINE_EVENTS = frozenset({events.TimerSet, events.Applied, events.QuorumHeard})
 """Frequent events that are never notable. Skipping them first makes Undo faster."""
 
-LOG_EVENTS = frozenset({events.EntriesAppended, events.ProgressChanged, events.Committed})
+LOG_EVENTS = frozenset(
+    {events.EntriesAppended, events.Synced, events.ProgressChanged, events.Committed}
+)
 
 CATCH_UP_EVENTS = frozenset(
     {
@@ -136,6 +143,49 @@ class _InheritedEntries(Struct):
         were_waiting = self.committed + 1 < self.first_own
         self.committed = max(self.committed, index)
         return were_waiting
+
+
+class _FollowedEntry(Struct):
+    """An entry of a leader, at whose steps towards the commit › stops (§5.3)."""
+
+    index: Index
+    term: Term
+    is_sent: bool = False
+    stored: set[ServerId] = field(default_factory=set)
+    confirmed: set[ServerId] = field(default_factory=set)
+    awaited: ServerId | None = None
+    """The follower that was last shown storing the entry, until its confirmation arrives."""
+
+    def record_request(self, request: AppendEntries) -> bool:
+        """Record what the leader sends, and return whether it is the first to carry the entry."""
+        carries = 0 < self.index - request.prev_log_index <= len(request.entries)
+        is_first = carries and not self.is_sent
+        self.is_sent |= carries
+        return is_first
+
+    def is_confirmed_by(self, reply: AppendEntriesReply) -> bool:
+        return reply.success and reply.term == self.term and reply.match_index >= self.index
+
+    def needs(self, voter: ServerId, configuration: Configuration) -> bool:
+        """Whether this server's confirmation would bring the entry closer to a majority."""
+        return voter in tally(configuration, self.confirmed).missing_voters
+
+    def record_storing(self, follower: ServerId, configuration: Configuration) -> bool:
+        """Record that a follower sends a confirmation, and return whether to show that."""
+        is_new = follower not in self.stored
+        self.stored.add(follower)
+        is_shown = is_new and not self.awaited and self.needs(follower, configuration)
+        if is_shown:
+            self.awaited = follower
+        return is_shown
+
+    def record_confirmation(self, voter: ServerId, configuration: Configuration) -> bool:
+        """Record a confirmation, and return whether the entry needed it."""
+        was_needed = self.needs(voter, configuration)
+        self.confirmed.add(voter)
+        if voter == self.awaited:
+            self.awaited = None
+        return was_needed
 
 
 class _LatestWrite(Struct):
@@ -235,6 +285,11 @@ class _Votes(Struct):
     """For each server, the candidate and the term of its latest vote."""
     refused_terms: dict[bool, Term] = field(default_factory=dict)
     """The term of the latest refusal, by whether the server was a rival of the candidate."""
+    split_term: Term = 0
+    """The latest term whose vote was found to be split."""
+
+    def may_split(self, term: Term) -> bool:
+        return term > self.split_term and list(self.open_terms.values()).count(term) > 1
 
     def record_role(self, change: events.RoleChanged) -> None:
         if change.role is Role.CANDIDATE:
@@ -256,16 +311,40 @@ class _Votes(Struct):
         return is_first
 
 
+class _Refusals(Struct):
+    """Finds the refusals that say something new since the latest action or election victory."""
+
+    latest: dict[ServerId, Hashable] = field(default_factory=dict)
+    """For each server, what it last refused, and why."""
+    repeaters: set[ServerId] = field(default_factory=set)
+    """The servers whose latest refusal only repeats those of others."""
+
+    def record(self, server: ServerId, content: Hashable, most: int = 1) -> bool:
+        """Record a refusal, and return whether it is among the first `most` with this content."""
+        if self.latest.get(server) == content:
+            return False
+        is_new = list(self.latest.values()).count(content) < most
+        self.latest[server] = content
+        if is_new:
+            self.repeaters.discard(server)
+        else:
+            self.repeaters.add(server)
+        return is_new
+
+
 class _Context(Struct):
     """The state from earlier events that decides whether the next event is notable."""
 
     faults: FaultTracker
+    configurations: dict[ServerId, Configuration]
+    has_workload: bool = False
+    followed: dict[ServerId, _FollowedEntry] = field(default_factory=dict)
+    """For each leader, the one uncommitted entry that is followed, if there is one."""
     votes: _Votes = field(default_factory=_Votes)
     leaderships: LeadershipTracker = field(default_factory=LeadershipTracker)
     non_followers: set[ServerId] = field(default_factory=set)
     retries: _Retries = field(default_factory=_Retries)
-    refused: dict[ServerId, Index] = field(default_factory=dict)
-    """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
+    refusals: _Refusals = field(default_factory=_Refusals)
     refusal_arrival: tuple[ServerId, ServerId, float] | None = None
     """The leader, the follower and the time of the latest refused AppendEntries' reply."""
     awaiting_piece: set[ServerId] = field(default_factory=set)
@@ -275,6 +354,9 @@ class _Context(Struct):
     inherited: _InheritedEntries = field(default_factory=_InheritedEntries)
     write: _LatestWrite = field(default_factory=_LatestWrite)
     catch_ups: _CatchUps = field(default_factory=_CatchUps)
+
+    def configuration(self, server: ServerId) -> Configuration:
+        return self.configurations.get(server) or Configuration()
 
 
 class _Savepoint(Struct, frozen=True):
@@ -288,14 +370,17 @@ class NotableEvents(TraceReader[_Savepoint]):
     Besides the types in KINDS, these are notable:
 
     - Each change of role, and each new election (Figure 4).
-    - The votes for a candidate, until a majority of them has arrived and it leads.
+    - The votes for a candidate, until a majority of them has arrived and it leads. A split vote.
     - A client's request, its retry after a timeout, and its answer.
-    - Refusals: of a vote, of a client that is redirected to the leader, and of AppendEntries. Of
-      several equal ones, only the first.
-    - A leader's retreat to an earlier entry after a refusal, or its switch to a snapshot and the
-      arrival of the first piece.
+    - Refusals: of a vote or a pre-vote, of a client that is redirected to the leader, and of
+      AppendEntries. Of several equal ones, only the first; of votes, up to a majority.
+    - A leader's retreat to an earlier entry after such a refusal, or its switch to a snapshot and
+      the arrival of the first piece.
     - Three events of a write: the leader's entry, the commit that answers the client, and the first
       follower that applies it.
+    - The steps in between, for one write of a leader at a time and not under a workload: the leader
+      stores and sends the entry, a follower stores it, and each confirmation that it needs arrives.
+      The entry of a joint configuration is always followed like that.
     - Copies and commits of entries that a leader has from earlier terms (§5.4.2).
     - Catching up: a follower gets entries that it had refused or that are already committed, or a
       restarted server rebuilds its store.
@@ -308,7 +393,8 @@ class NotableEvents(TraceReader[_Savepoint]):
             kind: [] for kind in get_args(NotableKind)
         }
         first = trace.view_after(0)
-        self._context = _Context(FaultTracker(first.servers, first.config))
+        configurations = {name: server.configuration for name, server in first.servers.items()}
+        self._context = _Context(FaultTracker(first.servers, first.config), configurations)
         self._has_nodes = first.known < Facts.ALL
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
@@ -344,6 +430,16 @@ class NotableEvents(TraceReader[_Savepoint]):
                 continue
             if absorb and (kind := absorb(self, event, event.message)):
                 self._add(kind, event, position)
+            elif type(event.message) is RequestVoteReply:
+                self._find_split_vote(event, event.message.term, position)
+
+    def _find_split_vote(self, event: Event, term: Term, position: int) -> None:
+        votes = self._context.votes
+        if type(event) is not events.MessageDelivered or not votes.may_split(term):
+            return
+        if split_vote(self._trace.view_after(position + 1), term):
+            votes.split_term = term
+            self._add("election", event, position)
 
     def _add(self, kind: NotableKind, event: Event, position: int) -> None:
         self._by_kind[kind].append(NotableEvent(position, event.at_ms, kind))
@@ -359,22 +455,51 @@ class NotableEvents(TraceReader[_Savepoint]):
             return None
         context = self._context
         commit = context.write.commit_that_caused(event)
-        if commit and reply.is_answer and commit not in self._by_kind["commit"][-1:]:
-            self._by_kind["commit"].append(commit)
+        if commit and reply.is_answer:
+            if commit not in self._by_kind["commit"][-1:]:
+                self._by_kind["commit"].append(commit)
             context.write.answered_index = context.inherited.committed
         return "refusal" if reply.reason is Reason.NOT_LEADER and reply.leader_id else None
 
     def _vote_sent(self, event: events.MessageSent, reply: RequestVoteReply) -> NotableKind | None:
         """A user's rule may refuse by its reply alone. Another Raft's refusals have events."""
         is_by_rule = is_refusal_without_reason(reply) and not self._has_nodes
-        return "refusal" if is_by_rule and not event.copy_of else None
+        if not is_by_rule or event.copy_of:
+            return None
+        return self._refused_vote(event.source, (event.target, reply.term))
+
+    def _refused_vote(self, voter: ServerId, content: Hashable) -> NotableKind | None:
+        """Each refusal counts against the candidate, until a majority has refused."""
+        most = majority(len(self._context.configuration(voter).all_voters))
+        return "refusal" if self._context.refusals.record(voter, content, most) else None
+
+    def _append_sent(self, event: events.MessageSent, request: AppendEntries) -> NotableKind | None:
+        entry = self._context.followed.get(event.source)
+        return "progress" if entry and entry.record_request(request) else None
+
+    def _append_reply_sent(
+        self, event: events.MessageSent, reply: AppendEntriesReply
+    ) -> NotableKind | None:
+        entry = self._context.followed.get(event.target)
+        if not entry or not entry.is_confirmed_by(reply):
+            return None
+        is_shown = entry.record_storing(event.source, self._context.configuration(event.target))
+        return "progress" if is_shown else None
 
     def _reply_arrived(self, event: events.MessageDelivered, reply: ClientReply) -> None:
         self._context.retries.record_reply(event, reply)
 
-    def _append_answered(self, event: events.MessageDelivered, reply: AppendEntriesReply) -> None:
-        if not reply.success:
-            self._context.refusal_arrival = (event.target, event.source, event.at_ms)
+    def _append_answered(
+        self, event: events.MessageDelivered, reply: AppendEntriesReply
+    ) -> NotableKind | None:
+        context = self._context
+        if not reply.success and event.source not in context.refusals.repeaters:
+            context.refusal_arrival = (event.target, event.source, event.at_ms)
+        entry = context.followed.get(event.target)
+        if not entry or not entry.is_confirmed_by(reply):
+            return None
+        was_needed = entry.record_confirmation(event.source, context.configuration(event.target))
+        return "progress" if was_needed else None
 
     def _piece_arrived(
         self, event: events.MessageDelivered, piece: InstallSnapshot
@@ -390,6 +515,8 @@ class NotableEvents(TraceReader[_Savepoint]):
         ClientRequest: _request_sent,
         ClientReply: _reply_sent,
         RequestVoteReply: _vote_sent,
+        AppendEntries: _append_sent,
+        AppendEntriesReply: _append_reply_sent,
     }
     _ON_DELIVERY: ClassVar[_MessageTrackers] = {
         ClientReply: _reply_arrived,
@@ -423,6 +550,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         """Track the roles, and add a transition of Figure 4."""
         assert isinstance(event, events.ServerEvent)
         context = self._context
+        context.followed.pop(event.server, None)
         was_follower = event.server not in context.non_followers
         is_follower = type(event) is not events.RoleChanged or event.role is Role.FOLLOWER
         if is_follower:
@@ -434,6 +562,7 @@ class NotableEvents(TraceReader[_Savepoint]):
             self._add("election", event, position)
         if context.leaderships.absorb(event):
             context.inherited = _InheritedEntries(context.inherited.committed)
+            context.refusals = _Refusals()
 
     def _add_fault(self, event: Event, position: int) -> None:
         """Add a fault, at the position of the action that caused it if there is one.
@@ -474,17 +603,31 @@ class NotableEvents(TraceReader[_Savepoint]):
                 is_first = context.votes.record_refusal(event.term, is_rival=is_rival)
                 return "refusal" if is_first else None
             case events.VoteDenied(pre_vote=False):
-                return "refusal"
-            case events.AppendRefused(server=server, prev_log_index=prev_log_index) if (
-                context.refused.get(server) != prev_log_index
-            ):
-                context.refused[server] = prev_log_index
-                return "refusal"
+                return self._refused_vote(event.server, (event.candidate, event.term, event.reason))
+            # After ALREADY_VOTED, a rival's election is under way, and that matters more.
+            case events.VoteDenied(reason=reason) if reason is not Reason.ALREADY_VOTED:
+                is_new = context.refusals.record(event.server, reason)
+                return "refusal" if is_new else None
+            case events.AppendRefused(reason=reason):
+                index = None if reason is Reason.STALE_TERM else event.prev_log_index
+                is_new = context.refusals.record(event.server, (event.term, index, reason))
+                return "refusal" if is_new else None
             case events.ConfigurationChanged(server=server, index=index):
+                context.configurations[server] = event.configuration
                 return "membership" if index and server in context.leaderships.current else None
-            case events.Acted(action=action) if not isinstance(action, QUIET_ACTIONS):
-                return "membership" if isinstance(action, MEMBERSHIP_ACTIONS) else "action"
+            case events.Acted(action=action):
+                return self._absorb_action(action)
         return None
+
+    def _absorb_action(self, action: actions.Action) -> NotableKind | None:
+        context = self._context
+        if isinstance(action, actions.StartWorkload | actions.StopWorkload):
+            context.has_workload = isinstance(action, actions.StartWorkload)
+        if not isinstance(action, actions.Submit):
+            context.refusals = _Refusals()
+        if isinstance(action, QUIET_ACTIONS):
+            return None
+        return "membership" if isinstance(action, MEMBERSHIP_ACTIONS) else "action"
 
     def _absorb_log_event(self, event: Event, position: int) -> NotableKind | None:
         """Track replication and commits, and return the event's kind if it is notable."""
@@ -495,7 +638,18 @@ class NotableEvents(TraceReader[_Savepoint]):
             ):
                 context.inherited.first_own = context.inherited.first_own or index
                 is_client_command = entries[-1].sequence_num > 0
+                command = entries[-1].command
+                is_joint = isinstance(command, Configuration) and command.is_joint
+                is_busy = context.has_workload or server in context.followed
+                if is_joint or (is_client_command and not is_busy):
+                    term = context.leaderships.current[server].term
+                    context.followed[server] = _FollowedEntry(index + len(entries) - 1, term)
                 return "copy" if is_client_command else None
+            case events.Synced(server=server, last_index=index):
+                entry = context.followed.get(server)
+                if entry and index >= entry.index:
+                    was_needed = entry.record_confirmation(server, context.configuration(server))
+                    return "progress" if was_needed else None
             case events.ProgressChanged(follower=follower, match_index=index):
                 copies_inherited = context.inherited.record_copy(follower, index)
                 if event.state is FollowerState.SNAPSHOT:
@@ -511,6 +665,9 @@ class NotableEvents(TraceReader[_Savepoint]):
                 context.write.commit = NotableEvent(position, event.at_ms, "commit")
                 context.write.leader = server
                 commits_inherited = context.inherited.record_commit(index)
+                if server in context.followed and index >= context.followed[server].index:
+                    del context.followed[server]
+                    return "commit"
                 return "commit" if commits_inherited else None
             case events.Committed(index=index):
                 is_first_to_apply = context.write.record_follower_commit(index)

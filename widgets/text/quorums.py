@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 from msgspec import Struct
 
+from raftcore.facts.logs import has_same_entry
 from raftcore.facts.reach import (
     eventual_followers,
     is_running,
@@ -15,7 +16,7 @@ from raftcore.facts.reach import (
     true_followers,
 )
 from raftcore.facts.tallies import Quorum, Tally, seeks_pre_votes, tally, votes
-from raftcore.trace.view import ClusterView, ServerView
+from raftcore.trace.view import ClusterView, ServerView, confirmed_indexes
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.wording import counted
@@ -32,6 +33,25 @@ class QuorumCaption(Struct, frozen=True):
 def tally_text(groups: Iterable[Quorum]) -> str:
     """The number of counted voters in each group: "3 of 5", or "2 of 3 and 1 of 3"."""
     return " and ".join(f"{len(group.counted_voters)} of {len(group.voters)}" for group in groups)
+
+
+def needs_wordings(needs: list[int]) -> list[str]:
+    """How many confirmations each group of voters lacks. A joint configuration has two (§6).
+
+    >>> needs_wordings([1])[0], needs_wordings([0, 2])[0]
+    ('needs 1 more confirmation', 'needs 2 more of the new voters')
+    """
+    if not any(needs):
+        return ["confirmed, not yet committed", "pending", "…"]
+    if len(needs) == 1:
+        (count,) = needs
+        noun = "confirmation" if count == 1 else "confirmations"
+        return [f"needs {count} more {noun}", f"needs {count} more", f"{count} more"]
+    lacking = [(count, age) for count, age in zip(needs, ("old", "new"), strict=True) if count]
+    sentence = " and ".join(f"{count} more of the {age}" for count, age in lacking)
+    brief = ", ".join(f"{count} more {age}" for count, age in lacking)
+    counts = "+".join(str(count) for count, _ in lacking)
+    return [f"needs {sentence} voters", f"needs {brief}", f"needs {counts} more", f"{counts} more"]
 
 
 def shown_configuration(view: ClusterView) -> Configuration:
@@ -59,6 +79,29 @@ def current_quorums(view: ClusterView) -> list[QuorumCaption]:
         return [_votes_caption(group, candidate) for group in votes(candidate).arrived.groups]
     running_names = {server.id for server in view.servers.values() if is_running(server)}
     return [_caption(group, "run") for group in tally(view.configuration, running_names).groups]
+
+
+def committed_joint_quorums(view: ClusterView) -> list[QuorumCaption]:
+    """Who has confirmed a joint configuration, while only the leader has the one after it.
+
+    A leader leaves the joint configuration at the moment when two majorities have confirmed it, so
+    `current_quorums` never has that moment.
+    """
+    leader = view.latest_leader
+    if leader is None or leader.configuration_index <= leader.commit_index:
+        return []
+    others = [server for server in view.servers.values() if server is not leader]
+    follower = max(others, key=lambda server: server.configuration_index, default=leader)
+    index = follower.configuration_index
+    is_committed = index <= leader.commit_index and has_same_entry(follower.log, leader.log, index)
+    if not follower.configuration.is_joint or not is_committed:
+        return []
+    names = {name for name, last in confirmed_indexes(leader).items() if last >= index}
+    captions = []
+    for group in tally(follower.configuration, names).groups:
+        text = f"{tally_text([group])} confirmed entry {index}"
+        captions.append(QuorumCaption(group, text, text))
+    return captions
 
 
 def _rank(candidate: ServerView) -> tuple[int, int]:

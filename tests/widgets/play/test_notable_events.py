@@ -40,7 +40,8 @@ def with_leader(size: int = 3) -> Cluster:
 ELECTED = ["election", "vote", "vote", "election"]
 """One of three servers has become a candidate, both others have voted, and it leads."""
 
-WRITTEN = ["copy", "commit", "answer", "apply"]
+WRITTEN = ["copy", *["progress"] * 4, "commit", "answer", "apply"]
+"""The leader stores the entry and sends it, a follower stores it, and that confirmation arrives."""
 
 
 def test_an_election_the_steps_of_a_write_and_a_crash_are_notable():

@@ -97,8 +97,20 @@ def test_a_read_beside_a_write_is_stale_only_if_it_began_after_the_write():
     assert stale_count
 
 
+def repeats_a_refusal(trace: Trace, position: int, follower: str) -> bool:
+    """Whether another server has refused the same as this follower last did, and before it."""
+    *earlier, latest = (event for event in trace[:position] if type(event) is ev.AppendRefused)
+    while latest.server != follower and earlier:
+        latest = earlier.pop()
+    return any(
+        other.server != follower
+        and (other.term, other.prev_log_index) == (latest.term, latest.prev_log_index)
+        for other in earlier
+    )
+
+
 @every_run
-def test_each_retreat_and_each_switch_to_a_snapshot_is_a_stop(seed: int):
+def test_each_new_retreat_and_each_switch_to_a_snapshot_is_a_stop(seed: int):
     trace = run_of(seed).trace
     for position, change in steps(trace, ev.ProgressChanged):
         if change.state is FollowerState.REPLICATE:
@@ -118,7 +130,7 @@ def test_each_retreat_and_each_switch_to_a_snapshot_is_a_stop(seed: int):
             and isinstance(event.message, AppendEntriesReply)
             and not event.message.success
         ]
-        if refusals:
+        if refusals and not repeats_a_refusal(trace, position, change.follower):
             assert change.at_ms in stop_times(trace)
         if match := re.match(rf"{change.follower}'s refusal .* prevLogIndex (\d+)", text):
             # A refusal may have waited for the end of a pause or a sync.

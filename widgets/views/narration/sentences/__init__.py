@@ -5,7 +5,6 @@ function in one of the other modules describes it. That function also looks at t
 events, so that one sentence can cover the vote that arrives, the majority, and the new leader.
 """
 
-import re
 from collections.abc import Callable
 from typing import Any
 
@@ -28,7 +27,7 @@ from widgets.views.narration.sentences import (
     refusals,
     replication,
 )
-from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
+from widgets.views.narration.sentences.moment import EventContext, Moment, Narration, split_citation
 
 __all__ = ["Narration", "beginning", "narrate"]
 
@@ -37,9 +36,6 @@ MAX_MOMENTS = 50
 
 MAX_ACTIONS = 2
 """The maximum number of simultaneous actions to name. A new network shape takes many actions."""
-
-CITATION = re.compile(r" (§|Thesis |Figure )[\d.]+$")
-"""The reference that ends a narration."""
 
 SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], ...] = (
     (events.Halted, faults.halted),
@@ -57,6 +53,7 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
     (events.LogTruncated, replication.truncated),
     (events.MembershipChangeEnded, replication.membership_change_ended),
     (events.ConfigurationChanged, replication.configuration_used),
+    (events.MessageDelivered, elections.vote_split),
     (events.VoteDenied, refusals.refused),
     (events.AppendRefused, refusals.refused),
     (events.MessageSent, refusals.refused_by_rule),
@@ -81,6 +78,7 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
     (events.LeaderRecognized, elections.leader_recognized),
     (events.RoleChanged, elections.term_entered),
     (events.ProgressChanged, replication.not_committed),
+    (events.MessageDelivered, replication.confirmed),
     (events.Synced, replication.synced),
     (events.MessageDropped, deliveries.dropped),
     (events.MessageDelivered, deliveries.delivered),
@@ -145,7 +143,7 @@ def _with_other_actions(text: str, moment: Moment) -> str:
         done_text(action) for action in named_actions if not isinstance(action, Submit)
     ]
     command_texts = [_submit_text(action) for action in named_actions if isinstance(action, Submit)]
-    text, citation = _split_citation(text)
+    text, citation = split_citation(text)
     if earlier_texts:
         text += f". Just before: {', '.join(earlier_texts)}"
     if command_texts:
@@ -166,15 +164,8 @@ def _with_other_roles(narration: Narration, event: events.Event, moment: Moment)
             clauses.append(f"{name} {NEW_ROLES[change.role].format(change.term)}")
     if not clauses:
         return narration
-    text, citation = _split_citation(narration.text)
+    text, citation = split_citation(narration.text)
     return replace(narration, text=f"{text}. Also, {join_with_and(clauses)}.{citation}")
-
-
-def _split_citation(text: str) -> tuple[str, str]:
-    """The text without its last full stop, and the reference that follows it."""
-    match = CITATION.search(text)
-    citation = match[0] if match else ""
-    return text.removesuffix(citation).removesuffix("."), citation
 
 
 def _submit_text(action: Submit) -> str:

@@ -188,22 +188,23 @@ def _match_text(
 def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted: bool) -> str:
     source = event.source
     target = event.target
-    vote_kind = "pre-vote" if isinstance(event.message, PreVoteReply) else "vote"
+    is_pre_vote = isinstance(event.message, PreVoteReply)
+    noun = "yes to the pre-vote" if is_pre_vote else "vote"
     if not granted:
-        verb = "would not vote" if vote_kind == "pre-vote" else "refused to vote"
+        verb = "would not vote" if is_pre_vote else "refused to vote"
         return f"{target} learns that {source} {verb} for it."
     receiver = context.server(target)
     if receiver.role is Role.LEADER:
         reason = "already leads"
     elif receiver.node:
-        return f"{source}'s {vote_kind} reaches {target}."
-    elif source in (receiver.pre_votes if vote_kind == "pre-vote" else receiver.votes):
+        return f"{source}'s {noun} reaches {target}."
+    elif source in (receiver.pre_votes if is_pre_vote else receiver.votes):
         reason = f"has already counted {source}"
     elif source in context.after.servers[target].replies.keys() - receiver.replies.keys():
         reason = "does not count it"  # although it is for this election
     else:
         reason = "no longer counts it"
-    return f"{source}'s {vote_kind} reaches {target}, which {reason}."
+    return f"{source}'s {noun} reaches {target}, which {reason}."
 
 
 def _grants_pre_vote(context: EventContext, voter: str) -> bool:

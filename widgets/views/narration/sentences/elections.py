@@ -11,11 +11,12 @@ from msgspec.structs import replace
 
 from raftcore.facts.outcomes import step_down_at, win_at
 from raftcore.facts.steps import Step, Timeout
-from raftcore.facts.tallies import arrived_votes, seeks_pre_votes, votes
+from raftcore.facts.tallies import arrived_votes, seeks_pre_votes, split_vote, votes
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import PreVoteReply, TimeoutNow
+from raftcore.vocabulary.messages import RequestVoteReply
 from raftcore.vocabulary.wording import join_with_and
 from widgets.text.messages import message_name
 from widgets.text.quorums import tally_text
@@ -63,6 +64,9 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
                 "Thesis 6.2"
             )
         case _:
+            for recognition in context.later(events.LeaderRecognized, name):
+                news = _recognition_text(recognition, context, "leads")
+                return about_step(f"{name} {news}, and steps down. §5.2", context.step)
             text = f"{name} steps down, and does not report why."
             if delivery := context.step.delivery:
                 text = f"After {delivery.source}'s {message_name(delivery.message)}, {text}"
@@ -180,6 +184,19 @@ def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | 
     return Narration(f"{text} §5.2", (event.server, event.candidate))
 
 
+def vote_split(event: events.MessageDelivered, context: EventContext) -> Narration | None:
+    """A reply has reached a candidate, and now no candidate of its term has a vote to wait for."""
+    if not isinstance(event.message, RequestVoteReply):
+        return None
+    term = event.message.term
+    tallies = split_vote(context.after, term)
+    if not tallies:
+        return None
+    counts = (f"{name} has {tally_text(tally.groups)}" for name, tally in tallies.items())
+    text = f"The vote in term {term} is split: {join_with_and(counts)}. Nobody has a majority. §5.2"
+    return Narration(text, tuple(tallies))
+
+
 def term_lowered(event: events.RoleChanged, context: EventContext) -> Narration | None:
     """A server has gone back to an earlier term."""
     if event.term >= context.server(event.server).current_term:
@@ -215,7 +232,7 @@ def _arrival_text(voter: ServerId, candidate: ServerView, is_pre_vote: bool) -> 
         tally = arrived_votes(candidate)
         has_arrived = voter in candidate.arrived
     if has_arrived:
-        noun = "pre-vote" if is_pre_vote else "vote"
+        noun = "yes to the pre-vote" if is_pre_vote else "vote"
         return f"{voter}'s {noun} reaches {candidate.id}: {tally_text(tally.groups)}"
     if voter in candidate.replies and is_pre_vote == seeks_pre_votes(candidate):
         return f"{candidate.id} counts {_miscount_text([voter], ())}"

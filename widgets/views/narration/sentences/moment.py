@@ -1,5 +1,6 @@
 """The input of narration: the events of one simulated time, and the views before and after them."""
 
+import re
 from functools import cached_property
 from typing import TypeVar, cast
 
@@ -24,6 +25,9 @@ E = TypeVar("E", bound=AnyEvent)
 
 MAX_EVENTS = 1_000
 """The maximum number of simultaneous events to read. Even a busy cluster has far fewer."""
+
+CITATION = re.compile(r" (§|Thesis |Figure )[\d.]+$")
+"""The reference that ends a narration."""
 
 
 class Narration(Struct, frozen=True):
@@ -162,6 +166,13 @@ class EventContext:
             for event in candidates
             if server in (getattr(event, "server", None), getattr(event, "source", None))
         ]
+
+
+def split_citation(text: str) -> tuple[str, str]:
+    """The text without its last full stop, and the reference that follows it."""
+    match = CITATION.search(text)
+    citation = match[0] if match else ""
+    return text.removesuffix(citation).removesuffix("."), citation
 
 
 def about_step(text: str, step: Step, entry: Index = 0) -> Narration:

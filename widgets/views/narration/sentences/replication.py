@@ -8,6 +8,7 @@ states what the messages show under any rule. It says "so" only if the server ru
 
 from collections.abc import Sized
 
+from raftcore.facts.logs import has_same_entry
 from raftcore.facts.outcomes import Committed, append_at, commit_at, deletion_at
 from raftcore.facts.tallies import Tally, commits_as_raft, confirmations
 from raftcore.trace.view import ServerView
@@ -28,8 +29,13 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.wording import entries_text, join_with_and
 from widgets.text.commands import command_text
-from widgets.text.quorums import tally_text
-from widgets.views.narration.sentences.moment import EventContext, Narration, about_step
+from widgets.text.quorums import needs_wordings, tally_text
+from widgets.views.narration.sentences.moment import (
+    EventContext,
+    Narration,
+    about_step,
+    split_citation,
+)
 
 MAX_NAMED = 3
 """A sentence names at most this many clients. If there are more, it counts them."""
@@ -175,6 +181,36 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     return Narration(text, (leader.id, event.follower), entry=index)
 
 
+def confirmed(event: events.MessageDelivered, context: EventContext) -> Narration | None:
+    """A follower's confirmation has reached its leader, which still needs others (§5.3)."""
+    reply = event.message
+    if not isinstance(reply, AppendEntriesReply) or not reply.success:
+        return None
+    index = reply.match_index
+    leader = context.after.servers[event.target]
+    needs = _needs_text(leader, index, context)
+    if not needs or event.source in confirmations(context.server(leader.id), index).counted_voters:
+        return None
+    tally = confirmations(leader, index)
+    has_entry = has_same_entry(context.server(event.source).log, leader.log, index)
+    if event.source not in tally.counted_voters or not has_entry:
+        return None
+    arrival = f"{event.source}'s confirmation of entry {index} reaches {leader.id}"
+    text = f"{arrival}: {tally_text(tally.groups)}.{needs} §5.3"
+    return Narration(text, (leader.id, event.source), event.id, index)
+
+
+def _needs_text(leader: ServerView, index: Index, context: EventContext) -> str:
+    """A sentence to add on what the entry lacks, in the band's words; "" if that is unknown."""
+    if leader.role is not Role.LEADER or not leader.commit_index < index <= leader.log.last_index:
+        return ""
+    tally = confirmations(leader, index)
+    is_own = leader.log.term_at(index) == leader.current_term
+    if tally.is_met or not is_own or not commits_as_raft(context.after, leader):
+        return ""
+    return f" Entry {index} {needs_wordings(tally.missing_counts)[0]}."
+
+
 def _answered_clients(leader: ServerId, context: EventContext) -> tuple[str, ...]:
     """The clients to which the leader sends a result later in this moment."""
     replies = [
@@ -252,7 +288,11 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration 
     if server.role is Role.LEADER:
         if len(entries) == 1:
             description = f"{_command(entries[0])} as {description}"
-        if len(server.configuration.members) > 1 and not server.node:
+        is_unsynced = context.after.servers[name].synced_index < last_index
+        counts_itself = name in server.configuration.all_voters
+        if is_unsynced and counts_itself and commits_as_raft(context.before, server):
+            description += ". Its own copy counts only once it is on disk"
+        elif len(server.configuration.members) > 1 and not server.node:
             description += f", and starts to copy {_pronoun(entries)} to the others"
         return Narration(f"{name} appends {description}. §5.3", (name,), entry=last_index)
     append = append_at(context.moment.trace, context.position)
@@ -289,7 +329,7 @@ def synced(event: events.Synced, context: EventContext) -> Narration:
     messages = context.later(events.MessageSent, name)
     # Another Raft may send what it has not saved, so its messages say nothing about its disk.
     if messages and not server.node:
-        narration = _sent_after_sync(event, messages, server)
+        narration = _sent_after_sync(event, messages, context)
         if narration is not None:
             return narration
     entry = 0
@@ -306,10 +346,11 @@ def synced(event: events.Synced, context: EventContext) -> Narration:
 
 
 def _sent_after_sync(
-    event: events.Synced, sends: list[events.MessageSent], server: ServerView
+    event: events.Synced, sends: list[events.MessageSent], context: EventContext
 ) -> Narration | None:
     """The sentence for a sync and a message about what it stored; None for other messages."""
     name = event.server
+    server = context.server(name)
     index = event.last_index
     new_indexes = range(server.synced_index + 1, index + 1)
     send_event = sends[0]
@@ -325,7 +366,8 @@ def _sent_after_sync(
             if followers:
                 is_to_all = len(set(followers)) >= len(server.configuration.members) - 1
                 receivers = "its followers" if is_to_all else join_with_and(followers)
-                text = f"{name} has stored entry {index}, and sends it to {receivers}. §5.3"
+                needs = _needs_text(context.after.servers[name], index, context)
+                text = f"{name} has stored entry {index}, and sends it to {receivers}.{needs} §5.3"
                 return Narration(text, (name,), entry=index)
         case AppendEntriesReply(success=True, match_index=index) if index in new_indexes:
             text = f"{name} has stored entry {index}, and tells {send_event.target}. §5.3"
@@ -399,7 +441,21 @@ def configuration_used(
             learners = f"; {join_with_and(configuration.learners)} {predicate}"
         voters = join_with_and(configuration.voters)
         text = f"For {event.server}, {_voters_are(configuration)} now {voters}{learners}. §6"
+    if joint_commit := _joint_commit(event.server, context):
+        text = f"{split_citation(joint_commit.text)[0]}. {text}"
     return Narration(text, (event.server,), entry=event.index)
+
+
+def _joint_commit(name: ServerId, context: EventContext) -> Narration | None:
+    """The sentence for the commit after which a leader now leaves its joint configuration (§6)."""
+    server = context.server(name)
+    if server.role is not Role.LEADER or not server.configuration.is_joint:
+        return None
+    for place in reversed(range(context.place)):
+        event = context.moment.events[place]
+        if isinstance(event, events.Committed) and event.server == name:
+            return committed(event, EventContext(context.moment, place))
+    return None
 
 
 def membership_change_ended(

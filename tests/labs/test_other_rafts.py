@@ -102,7 +102,7 @@ def test_hashicorp_sends_the_same_snapshot_again_and_again():
         old = cluster.view.servers[target]
         assert old.commit_index == snapshot_index < old.log.last_index
         assert cluster.violations[0].property == "Log After a Snapshot"
-        assert cluster.client("C11").get("y") == 1
+        assert cluster.client("C11").get("y") == 2
 
 
 @needs(Hashicorp)
@@ -110,15 +110,17 @@ def test_the_lab_stops_while_the_old_leader_has_stale_entries_after_the_snapshot
     student = Student(cells_with("come_back(node)"))
     student.play_to_stop()
     assert "Log After a Snapshot" in student.notice
-    assert student.view.servers["S1"].log.base_index == 24
+    assert student.view.servers["S1"].log.base_index == 26
     assert set(student.logs["S1"].split()) == {"1"}
     student.play_for(1_000)
-    assert [server.commit_index for server in student.view.servers.values()] == [24, 35, 35]
+    assert [server.commit_index for server in student.view.servers.values()] == [26, 37, 37]
 
 
 def test_with_the_built_in_raft_the_old_leader_catches_up():
     cluster = names_after(cells_with("def come_back"))["come_back"](None)
     cluster.run_for(2_000)
+    [install] = [event for event in cluster.trace if type(event) is ev.SnapshotInstalled]
+    assert not install.kept  # step 7 of Figure 13
     assert len({server.commit_index for server in cluster.view.servers.values()}) == 1
     assert not cluster.violations
 
@@ -131,6 +133,13 @@ def test_the_first_hunt_finds_the_wrong_entry_with_one_server_and_one_command(an
     found = answers["found"]
     assert "applied an entry at index 1" in str(found)
     assert (found.scenario.size, len(found.scenario.actions)) == (1, 1)
+
+
+def test_check_begins_with_its_verdict(answers, capsys):
+    answers["check"](Tutorial, fixed=1)
+    assert capsys.readouterr().out.startswith("Not corrected")
+    answers["check"](answers["Fix1"], fixed=1)
+    assert capsys.readouterr().out.startswith("Mistake 1 is gone")
 
 
 def test_the_second_hunt_finds_an_entry_that_only_the_leader_has():

@@ -28,8 +28,9 @@ def test_with_production_a_leader_in_the_minority_steps_down():
     assert len(leaders_after_partition(Cluster(size=5, seed=7, config=PRODUCTION))) == 1
 
 
-def test_the_default_is_figure_2_with_snapshots_and_sessions():
-    assert Config() == replace(FIGURE_2, snapshot_every=1_000, client_sessions=True)
+def test_the_default_is_figure_2_with_snapshots_sessions_and_fast_backtracking():
+    additions = {"snapshot_every": 1_000, "client_sessions": True, "fast_backtracking": True}
+    assert Config() == replace(FIGURE_2, **additions)
 
 
 @pytest.mark.parametrize("config", [Config(), PRODUCTION, FIGURE_2, Config(check_quorum=True)])

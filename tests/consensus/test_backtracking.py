@@ -35,6 +35,7 @@ def test_repair_ends_despite_pipelining_snapshots_and_late_or_repeated_refusals(
         election_timeout_ms=(5_000, 6_000),
         max_entries_per_message=random.choice([1, 3]),
         late_replies_ms=(0, 120),
+        sync_ms=0,  # so that the leader handles each reply when it is delivered
         snapshot_every=random.choice([0, 7]),
     )
     cluster = Cluster(seed=seed, config=config, logs=logs, checks="full")

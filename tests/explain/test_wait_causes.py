@@ -97,7 +97,8 @@ def test_a_new_server_that_catches_up(seed: int, config: Config, snapshot_every:
         cluster.add_server()
         return cluster
 
-    growing_cluster(100).run_until_converged(500)
+    # Going back one entry at a time takes a round trip, of at most 41 ms, for each of 33 entries.
+    growing_cluster(100).run_until_converged(500 if config.fast_backtracking else 500 + 33 * 41)
     for error in convergence_errors(growing_cluster(1)):
         assert causes_in(error) == [BANDWIDTH, CATCH_UP]
 

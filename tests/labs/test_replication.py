@@ -106,17 +106,19 @@ def test_the_steps_show_both_refusals_and_how_next_goes_back():
     student = Student(experiment(LAB, 3))
     next_indexes = []
 
-    def has_committed() -> bool:
-        leader = student.view.servers["S1"]
-        if student.leaders:
-            next_indexes.append(leader.progress["S3"].next_index)
-        return leader.commit_index == 5
+    def has_deleted() -> bool:
+        next_indexes.append(student.view.servers["S1"].progress["S3"].next_index)
+        return student.logs["S3"] != "1 1 1 1"
 
-    sentences = student.step_until(has_committed)
+    student.step_until(lambda: student.leaders)
+    sentences = student.step_until(has_deleted)
     assert Mentions("S3 refuses … index 4 … different term") in sentences
     assert Mentions("S2 refuses … lacks … index 4") in sentences
-    assert Mentions("S3 deletes entries 3–4") in sentences
-    assert sentences[-1] == Mentions("confirmed entry 5 … S1 commits")
+    assert Mentions("S3's refusal reaches S1, which goes back to entry 4") in sentences
+    assert Mentions("S3's refusal reaches S1, which goes back to entry 3") in sentences
+    assert sentences[-1] == Mentions("S3 deletes entries 3–4")
+    student.step_until(lambda: student.view.servers["S1"].commit_index == 5)
+    assert student.sentence == Mentions("confirmed entry 5 … S1 commits")
     assert list(dict.fromkeys(next_indexes)) == [5, 4, 3]
 
 

@@ -372,6 +372,7 @@ def a_refusal_of_entries_arrives(
     replies = _messages(scene, follower, target or leader)
     refusals = [it for it in replies if not getattr(it, "success", False)]
     need(refusals, "the reply is no refusal")
+    need(not hint or scene.account.configs[scene.end].fast_backtracking, "the leader ignores hints")
     if hint and hint.startswith("its log"):
         hints = [it for it in refusals if isinstance(it, AppendEntriesReply)]
         fits = any((it.conflict_term, it.conflict_index) == (0, index) for it in hints)

@@ -66,7 +66,7 @@ def test_a_student_predicts_learns_why_and_watches(notebook: Page):
 
     question.get_by_role("button", name="Show it").click()
     story = notebook.locator(".rl-predict > [data-story=story]")
-    expect(story.locator(".rl-caption[data-arrived]")).to_contain_text("leads", timeout=LIMIT_MS)
+    expect(story.locator(".rl-caption[data-arrived]")).to_contain_text("wins", timeout=LIMIT_MS)
     expect(story.locator(".rl-log [data-log=S2]")).to_be_visible()
     expect(story).to_be_in_viewport(ratio=0.98, timeout=LIMIT_MS)
     expect(notebook.locator("[data-do=play]:visible")).to_have_count(1)  # the docked lab waits

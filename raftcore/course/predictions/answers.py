@@ -12,8 +12,10 @@ from msgspec import Struct
 from msgspec.structs import force_setattr
 
 from raftcore._support.reprs import short_repr
+from raftcore.course.predictions.key_moments import KeyMoment
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scalars import as_float
+from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_list
 from raftcore.vocabulary.wording import join_with_and
 
@@ -28,6 +30,8 @@ class Choice(Struct, frozen=True, kw_only=True):
         why: Maps each wrong option to a sentence about the mistake that leads to it.
         reason: Why the correct option is correct.
         facts: What the student needs to know, shown with the question.
+        moments: Where "Show it" stops. By default, it stops at the end of the run.
+        example: The run that `moments` are in, if the answer comes from other runs than its own.
 
     Raises:
         ConfigError: An option is not a string.
@@ -37,6 +41,8 @@ class Choice(Struct, frozen=True, kw_only=True):
     why: Mapping[str, str]
     reason: str
     facts: str = ""
+    moments: Sequence[KeyMoment] = ()
+    example: Scenario | None = None
 
     def __post_init__(self) -> None:
         _check_strings([self.right, *self.why])
@@ -79,6 +85,7 @@ class Several(Struct, frozen=True, kw_only=True):
         why: Maps every option to a sentence about why it applies or does not.
         reason: Why the correct answer is correct.
         facts: What the student needs to know, shown with the question.
+        moments: Where "Show it" stops. By default, it stops at the end of the run.
 
     Raises:
         ConfigError: An option is not a string, or `why` lacks one of `right`.
@@ -88,6 +95,7 @@ class Several(Struct, frozen=True, kw_only=True):
     why: Mapping[str, str]
     reason: str
     facts: str = ""
+    moments: Sequence[KeyMoment] = ()
 
     def __post_init__(self) -> None:
         force_setattr(self, "right", _checked_right_options(self.right, self.why))
@@ -146,6 +154,7 @@ class Number(Struct, frozen=True, kw_only=True):
         tolerance: How far off a student's answer may be.
         why: Maps likely wrong numbers to the mistakes that lead to them.
         facts: What the student needs to know, shown with the question.
+        moments: Where "Show it" stops. By default, it stops at the end of the run.
     """
 
     right: float
@@ -154,6 +163,7 @@ class Number(Struct, frozen=True, kw_only=True):
     tolerance: float = 0.0
     why: Mapping[float, str] = {}
     facts: str = ""
+    moments: Sequence[KeyMoment] = ()
 
     @property
     def options(self) -> tuple[str, ...]:
@@ -199,6 +209,7 @@ class Order(Struct, frozen=True, kw_only=True):
         why: Maps each of them to a sentence about why it has its position.
         reason: Why the correct order is correct.
         facts: What the student needs to know, shown with the question.
+        moments: Where "Show it" stops. By default, it stops at the end of the run.
 
     Raises:
         ConfigError: An option is not a string, or `why` lacks one of `right`.
@@ -208,6 +219,7 @@ class Order(Struct, frozen=True, kw_only=True):
     why: Mapping[str, str]
     reason: str
     facts: str = ""
+    moments: Sequence[KeyMoment] = ()
 
     def __post_init__(self) -> None:
         force_setattr(self, "right", _checked_right_options(self.right, self.why))
@@ -251,7 +263,16 @@ class Order(Struct, frozen=True, kw_only=True):
         return _order_text(self.right)
 
 
-def yes_or_no(is_yes: bool, *, reason: str, not_yes: str, not_no: str, facts: str = "") -> Choice:
+def yes_or_no(
+    is_yes: bool,
+    *,
+    reason: str,
+    not_yes: str,
+    not_no: str,
+    moments: Sequence[KeyMoment],
+    facts: str = "",
+    example: Scenario | None = None,
+) -> Choice:
     """The answer to a yes/no question.
 
     `not_yes` is shown to a student who wrongly says yes, and `not_no` to one who wrongly says no.
@@ -261,6 +282,8 @@ def yes_or_no(is_yes: bool, *, reason: str, not_yes: str, not_no: str, facts: st
         why={"no": not_no} if is_yes else {"yes": not_yes},
         reason=reason,
         facts=facts,
+        moments=moments,
+        example=example,
     )
 
 

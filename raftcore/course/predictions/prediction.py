@@ -4,8 +4,8 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.predictions.answers import Answer, GivenAnswer, feedback
-from raftcore.course.predictions.key_events import find_key_events
+from raftcore.course.predictions.answers import Answer, Choice, GivenAnswer, feedback
+from raftcore.course.predictions.key_moments import KeyMoment, at_end
 from raftcore.course.predictions.preparation import prepare
 from raftcore.course.predictions.question import Question, find_question
 from raftcore.course.predictions.situations import UnsuitableRun
@@ -13,7 +13,6 @@ from raftcore.course.student_seed import student_seed
 from raftcore.trace.view import ClusterView
 from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError, RuleError
-from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.migrations.tasks import start_task, task_code
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
@@ -47,7 +46,7 @@ class Prediction:
         at_ms: The moment of the question.
         view: The cluster's state at that moment.
         run: A fork of the cluster, which has run on to find the answer.
-        key_events: The events in `run` that the question is about, if it names any.
+        key_moments: Where "Show it" stops, in order. Empty only if nothing happens in `run`.
         answer: The right answer, with its explanations.
         given: The student's answer, or None before `commit`.
     """
@@ -60,7 +59,7 @@ class Prediction:
     at_ms: float
     view: ClusterView
     run: Cluster
-    key_events: tuple[Event, ...]
+    key_moments: tuple[KeyMoment, ...]
     answer: Answer
     given: GivenAnswer | None
 
@@ -100,7 +99,7 @@ class Prediction:
             answer_in_time = limited(self.question.answer, ANSWER_LIMIT_S, "the question")
             with task_code():
                 notes = prepare_in_time(self.run, self.question.answer) if self.seed is None else []
-                start_position = len(self.run.trace)
+                start_ms = self.run.now_ms
                 self.answer = answer_in_time(self.run)
         except UnsuitableRun:
             raise
@@ -113,8 +112,17 @@ class Prediction:
         if notes:
             facts = "\n".join([self.answer.facts, *notes]).strip()
             self.answer = replace(self.answer, facts=facts)
-        self.key_events = find_key_events(self.question, self.run.trace[start_position:])
+        self.key_moments = self._key_moments(start_ms)
         self.given = None
+
+    def _key_moments(self, start_ms: float) -> tuple[KeyMoment, ...]:
+        """The moments that the question marks, or else the end of its run."""
+        moments = self.answer.moments
+        if not moments and self.run.now_ms > self.at_ms:
+            moments = at_end(self.run, self.answer.reason or "The run ends here.")
+        if not (isinstance(self.answer, Choice) and self.answer.example):
+            moments = [replace(moment, at_ms=max(start_ms, moment.at_ms)) for moment in moments]
+        return tuple(sorted(moments, key=lambda moment: moment.at_ms))
 
     @property
     def options(self) -> tuple[str, ...]:

@@ -53,10 +53,13 @@ def test_the_given_answer_is_named_and_explained_before_the_correct_one(text: st
 @pytest.mark.parametrize("text", [text for text in QUESTIONS if "next leader" in text])
 def test_a_question_about_the_next_leader_is_shown_up_to_its_election(text: str) -> None:
     prediction = Prediction(text, seed=1)
-    first = prediction.key_events[0]
-    assert isinstance(first, RoleChanged)
-    assert first.role is Role.LEADER
-    assert first.at_ms >= prediction.at_ms
+    election = next(
+        event
+        for event in prediction.run.trace[len(prediction.cluster.trace) :]
+        if isinstance(event, RoleChanged) and event.role is Role.LEADER
+    )
+    captions = {moment.at_ms: moment.caption for moment in prediction.key_moments}
+    assert captions[election.at_ms].startswith(f"{election.server} wins term {election.term}")
 
 
 def test_servers_with_the_same_explanation_share_it_and_are_all_named() -> None:

@@ -2,7 +2,6 @@
 one.
 """
 
-import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -12,7 +11,6 @@ from raftcore import FIGURE_2, Cluster
 from raftcore.course import QUESTIONS
 from widgets import Lab
 from widgets.course import Challenge, predict
-from widgets.course.prediction.continuation import continuation_story
 from widgets.course.prediction.prediction_widget import PredictionWidget
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.play.speed import DEFAULT_SPEED
@@ -139,17 +137,6 @@ def test_show_it_plays_slowly_stops_with_a_caption_and_leaves_the_lab_alone(text
         assert player.speed <= DEFAULT_SPEED or span_ms / player.speed > 10_000
         assert not any(step.caption.endswith(":") for step in story.steps)
     widget.close()
-
-
-@pytest.mark.parametrize("text", QUESTIONS)
-def test_each_caption_of_show_it_gives_the_time_of_its_step(text: str) -> None:
-    widget = predict(text, seed=2)
-    start, *steps = continuation_story(widget.prediction).steps
-    widget.close()
-    for step in (start, *steps):
-        number, has_passed = re.search(r"([\d,]+) ms( have passed)?", step.caption).groups()
-        expected_ms = step.at_ms - start.at_ms if has_passed else step.at_ms
-        assert int(number.replace(",", "")) == round(expected_ms), step.caption
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])

@@ -1,31 +1,44 @@
-"""The story that "Show it" tells: from the moment of a question to what it asks about."""
+"""The story that "Show it" tells: the question, the moments that decide it, and the answer."""
 
+import re
+
+from raftcore import Cluster
+from raftcore.cluster.run_switching import separate_cluster
 from raftcore.course.predictions import Prediction
-from raftcore.vocabulary.events import Applied, Event, ReadServed
+from raftcore.course.predictions.answers import Choice, Number
+from raftcore.course.predictions.key_moments import KeyMoment
 from widgets.play.story_steps import Step, StoryProgress
-from widgets.views.narration.sentences import narrate
 
 MAX_PLAYBACK_MS = 15_000.0
 """Longer than in other stories, since a step may contain a whole election."""
 
 
-def continuation_story(prediction: Prediction) -> StoryProgress:
-    """The story, at the first step after the moment of the question."""
-    steps = [_step_at(event, prediction) for event in prediction.key_events]
-    if not steps:
-        end_ms = prediction.run.now_ms
-        caption = f"{end_ms - prediction.at_ms:,.0f} ms have passed. {prediction.answer.reason}"
-        steps = [Step(end_ms, caption, show=("ring", "logs"))]
-    caption = f"The run continues from here, at {prediction.at_ms:,.0f} ms."
-    start = Step(prediction.at_ms, caption, show=steps[0].show)
-    return StoryProgress(
-        "How the run continues", (start, *steps), index=1, max_playback_ms=MAX_PLAYBACK_MS
+def continuation_story(prediction: Prediction) -> tuple[Cluster, StoryProgress]:
+    """The run to play, and its story at the first key moment."""
+    answer = prediction.answer
+    run, start_ms = separate_cluster(prediction.run), prediction.at_ms
+    if isinstance(answer, Choice) and answer.example:
+        run, start_ms = Cluster.from_scenario(answer.example), 0.0
+        run.run_to(prediction.key_moments[-1].at_ms)
+    steps = [_step_at(moment, run) for moment in prediction.key_moments]
+    question = prediction.question.text
+    unit = answer.unit if isinstance(answer, Number) and answer.right != 1 else ""
+    solution = f"{answer.solution} {unit}".strip()
+    start = Step(start_ms, question, show=steps[0].show)
+    end = Step(steps[-1].at_ms, f"{question} Answer: {solution}.", show=steps[-1].show)
+    return run, StoryProgress(
+        "How the run continues", (start, *steps, end), index=1, max_playback_ms=MAX_PLAYBACK_MS
     )
 
 
-def _step_at(event: Event, prediction: Prediction) -> Step:
-    trace = prediction.run.trace
-    narration = narrate(trace, trace.position_at(event.at_ms))
-    part = "stores" if isinstance(event, Applied | ReadServed) else "logs"
-    caption = f"At {event.at_ms:,.0f} ms: {narration.text}"
-    return Step(event.at_ms, caption, show=("ring", part), servers=narration.servers)
+def _step_at(moment: KeyMoment, run: Cluster) -> Step:
+    """A step that highlights the servers and the first entry that its caption names."""
+    servers = run.trace.view_at(moment.at_ms).servers
+    entry = None if moment.shows_stores else re.search(r"\b[Ee]ntry ([1-9]\d*)", moment.caption)
+    return Step(
+        moment.at_ms,
+        f"At {moment.at_ms:,.0f} ms: {moment.caption}",
+        show=("ring", "stores" if moment.shows_stores else "logs"),
+        servers=[name for name in servers if re.search(rf"\b{name}\b", moment.caption)],
+        entry=int(entry[1]) if entry else None,
+    )

@@ -58,7 +58,7 @@ class PredictionView(View):
             "unit": answer.unit if isinstance(answer, Number) else "",
             "given": list(given_answer) if isinstance(given_answer, tuple) else given_answer,
             "verdict": verdict_state(prediction, answer) if given_answer is not None else None,
-            "can_show": prediction.run.now_ms > prediction.at_ms,
+            "can_show": bool(prediction.key_moments),
             "notice": f"{self.save_problem} {self.notice}".strip(),
         }
 

@@ -7,7 +7,6 @@ import ipywidgets
 from IPython.display import display
 
 from raftcore import Cluster
-from raftcore.cluster.run_switching import separate_cluster
 from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
 from raftcore.vocabulary.errors import FileError, RaftLabError
@@ -91,7 +90,7 @@ class PredictionWidget(Unsendable, VBox):
             match command:
                 case {"type": "CommitAnswer", "given": given}:
                     self._commit(given)
-                case {"type": "ShowContinuation"}:
+                case {"type": "ShowContinuation"} if self.prediction.key_moments:
                     self.show_continuation()
                 case {"type": "AskAgain"} if self.prediction.seed is not None:
                     self.ask(
@@ -123,8 +122,8 @@ class PredictionWidget(Unsendable, VBox):
 
         No other lab is used, since the notebook's text goes on from what that lab shows.
         """
-        story = continuation_story(self.prediction)
-        lab = StoryLab(separate_cluster(self.prediction.run), story, play=True)
+        run, story = continuation_story(self.prediction)
+        lab = StoryLab(run, story, play=True)
         # The picture stays: without it, the browser would draw the question anew, and scroll.
         question_parts = [child for child in self.children if not isinstance(child, Lab)]
         self._arrange([*question_parts, lab])

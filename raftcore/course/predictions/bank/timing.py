@@ -18,6 +18,14 @@ from msgspec.structs import replace
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
+from raftcore.course.predictions.key_moments import (
+    KeyMoment,
+    at_end,
+    at_last,
+    election_moments,
+    later,
+    win_moment,
+)
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
     UnsuitableRun,
@@ -32,6 +40,7 @@ from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.events import MessageDropped, RoleChanged
 from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from raftcore.vocabulary.timing import timing_problem
+from raftcore.vocabulary.wording import counted
 
 RUNS = 9
 """The number of runs from which a median is computed."""
@@ -55,6 +64,15 @@ def first_leader_ms(size: int, seed: int, config: Config) -> float:
 def typical_ms(size: int, config: Config) -> float:
     """The median time until the first leader, over RUNS runs."""
     return median(first_leader_ms(size, seed, config) for seed in range(1, RUNS + 1))
+
+
+def typical_run(size: int, config: Config, median_ms: float) -> Cluster:
+    """The run that elects its first leader at this finite median time, up to that moment."""
+    seeds = range(1, RUNS + 1)
+    seed = next(seed for seed in seeds if first_leader_ms(size, seed, config) == median_ms)
+    cluster = Cluster(size, seed, config)
+    cluster.run_to(median_ms)
+    return cluster
 
 
 def time_text(time_ms: float) -> str:
@@ -113,6 +131,9 @@ def best_timeout(run: Cluster) -> Answer:
     }
     require_leader(*times.values())
     best_range = min(times, key=lambda timeout_range: times[timeout_range])
+    best_config = replace(run.config, election_timeout_ms=best_range)
+    example = typical_run(len(run.server_ids), best_config, times[best_range])
+    # A saved answer holds the digest of this continuation.
     run.set_config(election_timeout_ms=best_range)
     run.run_for(2 * best_range[1])
     why = {
@@ -133,6 +154,10 @@ def best_timeout(run: Cluster) -> Answer:
             f"A message takes {delay_range_ms(run)[0]:g} to {delay_range_ms(run)[1]:g} ms. "
             f"{pre_vote_text(run.view)}"
         ),
+        moments=election_moments(
+            example, f"This is the median run with timeouts of {range_text(best_range)}."
+        ),
+        example=example.scenario,
     )
 
 
@@ -167,6 +192,21 @@ def wide_area(run: Cluster) -> Answer:
             "a running majority, and timers that let it elect a leader within three seconds",
         )
         reason = "Messages are too slow for these timeouts: the next election cuts each one short."
+    if has_leader:
+        moments = win_moment(run, "The votes have arrived before the next timer ran out.")
+        moments += at_end(run, f"A majority follows {run.leader}.")
+    else:
+        moments = [
+            KeyMoment(
+                event.at_ms,
+                f"{event.server} becomes a candidate in term {event.term}, so votes for an "
+                "earlier term are of no use.",
+            )
+            for event in later(run, RoleChanged, role=Role.CANDIDATE)
+            if event.term > 1
+        ][:1]
+        term = max(server.current_term for server in run.view.servers.values())
+        moments += at_end(run, f"The terms have reached {term}, and no majority follows a leader.")
     return yes_or_no(
         has_leader,
         not_yes=(
@@ -181,6 +221,7 @@ def wide_area(run: Cluster) -> Answer:
             f"A message takes {bound}{delay_ms:g} ms, and the election timeouts are "
             f"{range_text(timeout_ms)}. {pre_vote_text(run.view)}"
         ),
+        moments=moments,
     )
 
 
@@ -254,6 +295,15 @@ def lost_heartbeats(run: Cluster) -> Answer:
             "message does no harm."
         ),
     }
+    losses = later(run, MessageDropped, source=leader.id, target=follower)
+    moments = at_last(
+        losses[:right],
+        f"{follower} has missed {counted(right, 'heartbeat')}. The next would still be in time.",
+    )
+    moments += [
+        KeyMoment(event.at_ms, f"{follower} has missed that one too, so its timer runs out.")
+        for event in later(run, RoleChanged, server=follower)[:1]
+    ]
     return Number(
         right=right,
         unit="heartbeats",
@@ -266,6 +316,7 @@ def lost_heartbeats(run: Cluster) -> Answer:
             f"{leader.id} sends a heartbeat every {interval_ms:g} ms, "
             f"and election timers run for {timeout_ms:g} ms."
         ),
+        moments=moments,
     )
 
 
@@ -294,7 +345,10 @@ def more_servers(run: Cluster) -> Answer:
     small_ms = typical_ms(size, run.config)
     large_ms = typical_ms(size + 4, run.config)
     require_leader(small_ms, large_ms)
-    run.run_for(min(small_ms, LIMIT_MS))
+    run.run_for(min(small_ms, LIMIT_MS))  # a saved answer holds the digest of this continuation
+    sooner_ms, sooner_size = min((small_ms, size), (large_ms, size + 4))
+    later_ms, later_size = max((small_ms, size), (large_ms, size + 4))
+    example = typical_run(sooner_size, run.config, sooner_ms)
     return yes_or_no(
         large_ms < small_ms,
         not_yes="The first of more timers runs out sooner, but split votes become more likely too.",
@@ -310,4 +364,10 @@ def more_servers(run: Cluster) -> Answer:
             f"The cluster has {size} servers, and its election timeouts are "
             f"{range_text(timeout_ms)}. {pre_vote_text(run.view)}"
         ),
+        moments=election_moments(
+            example,
+            f"This is the median run with {sooner_size} servers. With {later_size}, it takes "
+            f"{time_text(later_ms)}.",
+        ),
+        example=example.scenario,
     )

@@ -102,6 +102,7 @@ class LiveCluster(LiveRun):
         "now_ms",
         "partition",
         "pause",
+        "process_ids",
         "recording",
         "restart",
         "resume",
@@ -190,6 +191,12 @@ class LiveCluster(LiveRun):
     def data(self) -> Path:
         """The data directory, for `LiveClient(cluster.data)` and `raft-lab live … --data`."""
         return self._data.path
+
+    @property
+    def process_ids(self) -> dict[ServerId, int]:
+        """The operating system's id of each running server's process, even if it is paused."""
+        running_servers = filter(self.is_running, self.server_ids)
+        return {server: self._processes[server].pid for server in running_servers}
 
     def start(self, *servers: ServerId) -> None:
         """Start servers, and wait until they accept connections.

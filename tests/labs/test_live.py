@@ -36,7 +36,7 @@ def names() -> Iterator[dict[str, Any]]:
     names: dict[str, Any] = {}
     run_cell_with("LiveCluster(", names)
     yield names
-    run_cell_with("cluster.close()", names)
+    run_cell_with("lab.close()", names)
     dock_pane.close()
 
 
@@ -77,6 +77,31 @@ def test_what_clients_see_of_crashes_and_of_a_slow_link(names, capsys):
     run_cell_with("cluster.pause(", names)
     assert names["latency_ms"] >= 30
     assert cluster.violations == ()
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+def test_the_cells_name_real_processes_and_none_outlives_the_last_cell(names, capsys):
+    first_cluster = names["cluster"]
+    process_ids = [*first_cluster.process_ids.values()]
+    run_cell_with("cluster.kill()", names)
+    assert "after the kill: {}" in capsys.readouterr().out
+    process_ids += first_cluster.process_ids.values()
+    run_cell_with("LiveCluster(", names)
+    process_ids += names["cluster"].process_ids.values()
+    assert list(map(exists, process_ids)) == [False] * 6 + [True] * 3
+    capsys.readouterr()
+    run_cell_with("lab.close()", names)
+    assert capsys.readouterr().out == "processes: {}\n"
+    assert not any(map(exists, process_ids))
+
+
+def exists(process_id: int) -> bool:
+    try:
+        os.getpgid(process_id)
+    except ProcessLookupError:
+        return False
+    return True
 
 
 @pytest.mark.parametrize("seed", range(10))

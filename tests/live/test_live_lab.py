@@ -42,6 +42,7 @@ def test_a_lab_drives_a_live_cluster_and_shows_its_past(cluster: LiveCluster):
         assert "delay" not in bar.state["settings"]  # The links are real.
         handle_command(player, {"type": "GoToTime", "at_ms": paused_ms})
         wait_until(lambda: not bar.state["is_real_time"])
+        assert not bar.state["is_repeatable"]  # So Undo is disabled.
         bar.close()
         assert not player.playhead.view.servers[first].alive
         handle_command(player, {"type": "Crash", "server": first})

@@ -204,6 +204,7 @@ class PlaybackBar(View, PlayerTraits):
             "playing": frame.lab.playing,
             "speed": frame.lab.speed,
             "is_real_time": frame.is_live and not frame.past,
+            "is_repeatable": frame.seed is not None,
             "workload_rate": frame.view.workload.rate if frame.view.workload else 0,
             "has_programs": bool(frame.view.workload and frame.view.workload.programs),
             "is_always_busy": bool(frame.view.workload and frame.view.workload.always_busy),

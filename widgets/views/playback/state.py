@@ -26,6 +26,7 @@ class PlaybackState(TypedDict):
         past: Whether the moment shown is before the end of the run.
         can_continue: Whether the run can advance beyond its end, which a recording can't.
         is_real_time: Whether the present of a live cluster is shown, where `speed` has no effect.
+        is_repeatable: Whether the run is simulated. Undo needs that.
         workload_rate: Automatic commands per simulated second; 0 without a workload.
         nemesis_every_ms: The interval between automatic faults; 0 if they are off.
         has_programs: Whether the workload consists of client programs, which have no rate.
@@ -44,6 +45,7 @@ class PlaybackState(TypedDict):
     playing: bool
     speed: float
     is_real_time: bool
+    is_repeatable: bool
     workload_rate: float
     has_programs: bool
     is_always_busy: bool

@@ -16,6 +16,7 @@ export const PLAYBACK = {
   speedTitle: "How much simulated time passes in one second",
   undo: (/** @type {string} */ action) => `Take back: ${action} (z)`,
   settings: (/** @type {string} */ settings) => `Unlike the paper's Raft: ${settings}`,
+  liveUndo: "what live servers have done can't be taken back",
   nothingToUndo: "There is nothing to take back",
   fork: "Start a second run from this moment; this one does not change",
   load: "Clients write and read by themselves: commands per simulated second",

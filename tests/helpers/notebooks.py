@@ -41,7 +41,7 @@ def run_cell(code: str) -> Cluster:
 
 def names_after(code: str) -> dict[str, Any]:
     """Runs the code of a cell, closes its lab, and returns the names that it has defined."""
-    names: dict[str, Any] = {}
+    names: dict[str, Any] = {"display": print}  # IPython has it built in
     exec(code, names)
     if "lab" in names:
         names["lab"].close()

@@ -1,5 +1,8 @@
 """What lab 17 says about its problems."""
 
+import re
+from html import unescape
+
 import pytest
 from helpers.mentions import Mentions
 from helpers.notebooks import code_cells, names_after
@@ -28,6 +31,24 @@ def test_the_logs_of_all_other_problems_can_arise():
         assert can_arise(names_after(code)["logs"]).possible
 
 
+def test_each_cluster_that_is_shown_can_arise_in_the_term_that_it_shows():
+    for code in (STORY, SAFE, REPAIR):
+        names = names_after(code)
+        term = max(server.term for server in names["cluster"].servers.values())
+        if code is REPAIR:  # its cell has begun the next election
+            term -= 1
+        assert can_arise(names["logs"], term=term).possible
+
+
+def test_a_notebook_shows_each_paragraph_of_a_solution_unbroken():
+    names = names_after(ARISE)
+    for name in "abc":
+        answer = can_arise(names[name])
+        paragraphs = re.findall(r"<div.*?>(.*?)</div>", unescape(answer._repr_html_()))
+        assert " ".join(paragraphs).split() == answer.text.split()
+        assert all(paragraph.endswith((".", ":", ";")) for paragraph in paragraphs)
+
+
 def test_s3_gets_the_entry_of_term_2_in_term_4():
     trace = names_after(STORY)["cluster"].trace
     *_, last = (it for it in trace if isinstance(it, EntriesAppended) and it.server == "S3")
@@ -48,9 +69,8 @@ def test_no_lab_shows_the_fates_of_part_4_during_part_3():
     assert "lab" not in names_after(WINNERS)
 
 
-def test_steps_show_s1_deleting_entry_3_and_the_new_entry_ends_up_safe(capsys):
+def test_steps_show_s1_deleting_entry_3_and_the_new_entry_ends_up_safe():
     student = Student(SAFE)
-    assert max(map(len, capsys.readouterr().out.splitlines())) <= LINE_WIDTH
     student.click("TimeOut", server="S4")
     student.step_until(lambda: student.leaders)
     assert student.sentence == Mentions("S4 leads")

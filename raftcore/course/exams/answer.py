@@ -8,6 +8,7 @@ from raftcore.course.exams.performance import perform
 from raftcore.course.exams.problem import Problem, read_problem
 from raftcore.course.exams.proofs import why_impossible
 from raftcore.course.exams.search import Leadership, find_history
+from raftcore.fuzz.reports.terms.chapter import as_html
 from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ControlError
@@ -48,6 +49,9 @@ class Possibility:
 
     def __repr__(self) -> str:
         return self.text
+
+    def _repr_html_(self) -> str:
+        return as_html(self.text)
 
     def __bool__(self) -> bool:
         if self.possible is None:

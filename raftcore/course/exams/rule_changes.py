@@ -26,7 +26,7 @@ from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
 from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.reports.counterexample import Counterexample
-from raftcore.fuzz.reports.terms.chapter import captions, describe_logs, fill
+from raftcore.fuzz.reports.terms.chapter import as_html, captions, describe_logs, fill
 from raftcore.fuzz.reports.terms.facts import Note
 from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.fuzz.reports.terms.wording import describe_answer
@@ -103,6 +103,9 @@ class Consequence:
 
     def __repr__(self) -> str:
         return self.text
+
+    def _repr_html_(self) -> str:
+        return as_html(self.text)
 
 
 @public_function

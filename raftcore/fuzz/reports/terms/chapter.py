@@ -1,8 +1,10 @@
 """The parts of a run's story. A chapter lasts from one election that is won until the next."""
 
+import re
 import textwrap
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from html import escape
 from typing import Literal, NamedTuple
 
 from raftcore.checks.format import describe_entry
@@ -63,6 +65,13 @@ class Chapter(NamedTuple):
 def fill(text: str) -> str:
     """Break a paragraph into lines, and indent all but the first."""
     return textwrap.fill(text, LINE_WIDTH, subsequent_indent=INDENT, break_on_hyphens=False)
+
+
+def as_html(text: str) -> str:
+    """Join the lines that `fill` has broken, so that a browser breaks them where it needs to."""
+    paragraphs = re.sub(rf"\n{INDENT}(?!Now |\s)", " ", text).splitlines()
+    style = "white-space: pre-wrap; padding-left: 2em; text-indent: -2em; min-height: 1em"
+    return "".join(f'<div style="{style}">{escape(line)}</div>' for line in paragraphs)
 
 
 def captions(chapters: Iterable[Chapter]) -> list[Passage]:

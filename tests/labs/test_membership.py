@@ -123,6 +123,7 @@ def test_the_ring_and_the_logs_agree_about_a_removed_candidate():
 def test_a_removed_server_deposes_the_leader_again_and_again():
     student = Student(experiment(LAB, 4))
     [leader] = student.leaders
+    assert student.sentence == "All links work again."
     sentences = student.step_until(lambda: not student.leaders)
     assert sentences[0] == Mentions("S3 … candidate")
     assert student.sentence == Mentions(f"{leader} … S3 … term 2 … steps down")

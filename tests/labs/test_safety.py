@@ -141,6 +141,7 @@ def test_each_delivery_to_s7_tells_why_it_is_refused_or_what_it_repairs():
     for facts in ("refuses … index 10", "refuses … index 6", "deletes entries 4–11"):
         next_indexes.append(student.view.servers["S1"].progress["S7"].next_index)
         click_deliver(student, "S1", "S7")
+        student.play_for(900)  # A slow reader still finds the sentence.
         assert student.sentence == Mentions(f"S7 … {facts}")
     assert next_indexes == [11, 7, 4]
     click_deliver(student, "S1", "S5")

@@ -4,6 +4,7 @@ It shares its place with the status, which is shown while there is nothing to na
 """
 
 from raftcore.checks.violation import RuleDifference
+from raftcore.staging import BY_HAND
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
@@ -80,9 +81,14 @@ def stays_until_next(narration: Narration, view: ClusterView) -> bool:
 def narration_span_ms(view: ClusterView) -> float:
     """How long a sentence may hide the status.
 
-    With rival leaders or without a quorum, the status matters more, so this is 0.
+    With rival leaders or without a quorum, the status matters more, so this is 0. A leader of `by_hand`
+    does nothing until the user acts again, so the sentence waits for that.
     """
-    return 0.0 if len(view.leaders) > 1 or why_no_quorum(view) else RECENT_MS
+    if len(view.leaders) > 1 or why_no_quorum(view):
+        return 0.0
+    if view.leaders and view.config.heartbeat_ms >= BY_HAND.heartbeat_ms:
+        return view.config.heartbeat_ms
+    return RECENT_MS
 
 
 def narrated_position(frame: Frame) -> int:

@@ -18,6 +18,7 @@ from widgets.text.commands import action_text, command_text, timing_text
 from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
 from widgets.text.format import clip
 from widgets.text.messages import message_name
+from widgets.text.quorums import shown_configuration
 from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
 
 ELECTION_RULES = "is_quorum", "start_election", "handle_request_vote_reply"
@@ -148,6 +149,8 @@ def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
 
 
 def _healed(action: actions.Heal, context: EventContext) -> Narration:
+    if context.after.servers.keys() - shown_configuration(context.after).members:
+        return Narration(f"{_capitalised(action.describe())}.")  # Only members are sent entries.
     return Narration(
         f"{_capitalised(action.describe())}: a leader can send what others have missed. §5.3"
     )

@@ -84,10 +84,15 @@ def test_a_lease_outlasts_its_leadership_if_the_clock_is_slow():
     assert student.values("x") == ["1", "2", "2"]
 
 
+def answers_for_a_lease_of(lease_ms: float) -> list[str]:
+    """What a reader works out: the value is old if the lease outlasts the others' 300 ms."""
+    return ["1" if lease_ms / rate > 300 else "no answer" for rate in (1, 0.8, 0.5, 0.3, 0.1)]
+
+
 def test_only_a_very_slow_clock_gives_the_old_value(capsys):
     cluster = cluster_of(LAB, 5)
     answers = [line.split(": ")[1] for line in capsys.readouterr().out.splitlines()]
-    assert answers == ["no answer"] * 4 + ["1"] * 3
+    assert answers == answers_for_a_lease_of(136) == ["no answer"] * 3 + ["1"] * 2
     write = cluster.recording.operations.query("command == 'SET x 2'")
     assert write["duration_ms"].item() == pytest.approx(300, abs=20)
 
@@ -95,7 +100,7 @@ def test_only_a_very_slow_clock_gives_the_old_value(capsys):
 def test_a_shorter_lease_fails_only_with_the_slowest_clock(capsys):
     names_after(experiment(LAB, 5).replace("=50", "=50, max_clock_drift=0.9"))
     answers = [line.split(": ")[1] for line in capsys.readouterr().out.splitlines()]
-    assert answers == ["no answer"] * 6 + ["1"]
+    assert answers == answers_for_a_lease_of(79) == ["no answer"] * 4 + ["1"]
 
 
 @pytest.mark.parametrize("drift, lease_ms", [(0.1, 136), (0.9, 79)])

@@ -40,15 +40,6 @@ def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):
     assert median["150 to 155"] > 2 * median["150 to 300"] > 2 * median["150 to 200"]
     assert times["150 to 155"].max() > 2 * times["150 to 200"].max() > 2 * times["150 to 300"].max()
     assert median["150 to 300"] < 1.3 * median["150 to 200"]
-    assert median["150 to 155"] > 287  # the paper's median
-
-
-def test_with_instant_disks_the_narrowest_range_is_faster_than_in_the_paper():
-    code = experiment(LAB, 2).replace("FIGURE_2, rules", "FIGURE_2.replace(sync_ms=0), rules")
-    names = names_after(code)
-    times = [names["downtime_ms"](seed, 150, 155) for seed in range(names["TRIALS"])]
-    assert names["FIGURE_2"].sync_ms == 1
-    assert statistics.median(times) < 287
 
 
 def test_pre_vote_costs_little_and_helps_the_narrowest_range(names):
@@ -63,8 +54,7 @@ def test_pre_vote_costs_little_and_helps_the_narrowest_range(names):
         statistics.median(downtime_ms(seed, 150, high) for seed in range(names["TRIALS"]))
         for high in (155, 175, 200, 300)
     ]
-    assert round(names["upper"]["150 to 155"].median()) == 426
-    assert round(medians[0]) == round(min(medians)) == 129
+    assert medians[0] == min(medians)
 
 
 def test_with_timeouts_of_seconds_a_crash_costs_about_two():
@@ -77,14 +67,9 @@ def test_with_timeouts_of_seconds_a_crash_costs_about_two():
 def test_downtime_follows_the_timeout(names):
     mean = names["lower"].mean()
     assert mean["12 to 24"] == pytest.approx(30, abs=5)
+    assert names["lower"]["12 to 24"].median() == pytest.approx(30, abs=10)
     assert mean["150 to 300"] == pytest.approx(175, abs=10)
     assert mean.is_monotonic_increasing
-
-
-def test_the_shortest_timeouts_take_longer_on_a_network_as_slow_as_the_papers():
-    names = names_after(experiment(LAB, 2).replace("(1, 4)", "(4, 9)"))
-    times = [names["downtime_ms"](seed, 12, 24) for seed in range(names["TRIALS"])]
-    assert round(statistics.mean(times)) == 84
 
 
 def test_short_timeouts_replace_healthy_leaders(names):

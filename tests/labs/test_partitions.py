@@ -28,13 +28,6 @@ def stores(cluster: Cluster) -> list[str | None]:
     return [server.encoded_store.get("x") for server in cluster.view.servers.values()]
 
 
-def with_production(number: int) -> Cluster:
-    """The cluster of this cell with PRODUCTION in place of FIGURE_2."""
-    code = experiment(LAB, number)
-    assert code.count("FIGURE_2") == 2
-    return run_cell(code.replace("FIGURE_2", "PRODUCTION"))
-
-
 def test_the_minority_leader_answers_nobody_and_its_client_succeeds_later():
     student = Student(experiment(LAB, 1))
     assert set(student.leaders) == {"S2", "S5"}
@@ -97,21 +90,21 @@ def test_a_leader_that_hears_nobody_blocks_figure_2_but_not_check_quorum():
     assert cluster.view.pending
     assert [entry.command for entry in cluster.view.servers["S2"].log].count(Set("x", "1")) > 8
     assert [entry.command for entry in cluster.view.servers["S1"].log].count(Set("x", "1")) == 8
-    cluster = with_production(3)
+    cluster = cluster_of(LAB, 4)
     cluster.run_for(2_000)
     assert len(leaders(cluster)) == 2
     assert not cluster.view.pending
 
 
 def test_the_steps_tell_why_check_quorum_ends_the_blockade():
-    student = Student(experiment(LAB, 3).replace("FIGURE_2", "PRODUCTION"))
+    student = Student(experiment(LAB, 4))
     sentences = student.step_until(lambda: set(student.leaders) - {"S2"})
     assert Mentions("No majority … S2 … election timeout … steps down") in sentences
     assert student.sentence == Mentions("leads term 2")
 
 
 def test_the_steps_tell_how_a_broken_link_deposes_two_leaders():
-    student = Student(experiment(LAB, 4))
+    student = Student(experiment(LAB, 5))
     sentences = student.step_until(lambda: not student.leaders)
     sentences += student.step_until(lambda: 4 in student.leaders.values())
     assert " ".join(sentences) == Mentions(
@@ -130,20 +123,20 @@ def test_a_leader_that_hears_nobody_blocks_a_plain_cluster_too():
 
 
 def test_a_broken_link_deposes_leaders_until_the_server_between_leads():
-    cluster = cluster_of(LAB, 4)
+    cluster = cluster_of(LAB, 5)
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2", "S1", "S3"]
     lost = cluster.recording.elections[lambda table: table["winner"].isna()]
     # S3 refuses, and S1 steps down
     assert list(zip(lost["term"], lost["candidates"], strict=True)) == [(3, "S2")]
-    cluster = with_production(4)
+    cluster = cluster_of(LAB, 6)
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
     assert {server.term for server in cluster.servers.values()} == {1}
 
 
 def test_the_steps_show_how_entries_of_an_earlier_term_are_refused():
-    student = Student(experiment(LAB, 5))
+    student = Student(experiment(LAB, 7))
     late = {
         sent.id
         for sent in student.view.messages.values()
@@ -159,7 +152,7 @@ def test_the_steps_show_how_entries_of_an_earlier_term_are_refused():
 
 @on_any_machine
 def test_without_the_rule_the_lab_stops_with_the_committed_entry_deleted(slice_ms: float):
-    student = Student(experiment(LAB, 6), slice_ms)
+    student = Student(experiment(LAB, 8), slice_ms)
     complete = student.logs["S5"]
     shortened = "1 1 1 1 1 1"
     student.play_to_stop()

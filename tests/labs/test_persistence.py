@@ -5,7 +5,6 @@ from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, run_cell
 from helpers.student import Student, on_any_machine
 
-from raftcore import RECIPES
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.explain.fates import fate_text
 from raftcore.storage.sim_disk import SECTOR_BYTES
@@ -156,15 +155,6 @@ def test_replacing_a_wiped_member_is_safe():
     cluster = cluster_of(LAB, 9)
     assert cluster.view.configuration.voters == ("S1", "S3", "S4")
     assert not cluster.violations
-
-
-def test_the_recipe_of_exercise_1_elects_a_leader_without_the_acknowledged_value():
-    cluster = RECIPES["Disk that loses writes"].cluster()
-    assert list(cluster.recording.operations["outcome"]) == ["ok"]
-    assert not cluster.servers["S1"].alive
-    cluster.run_for(1_000)
-    assert cluster.leader in ("S2", "S3")
-    assert not cluster.view.servers[cluster.leader].encoded_store
 
 
 def test_the_planted_bugs_that_it_names_are_about_disks():

@@ -18,6 +18,8 @@ class Replay(Lab):
     Args:
         run: A recording, such as `Recording.load("run.parquet")`, or a cluster, which is replayed
             up to its current time.
+        hide_fates: Hide which entries are safe or will be overwritten, and who can win an election,
+            until a click on Reveal.
         views: The views to open with: a list of one or more of "ring", "plot", "logs" and "stores".
             The default is all four. This argument is provisional.
         layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.
@@ -27,7 +29,12 @@ class Replay(Lab):
     """
 
     def __init__(
-        self, run: Run, *, views: Iterable[str] | None = None, layout: LayoutLike = None
+        self,
+        run: Run,
+        *,
+        hide_fates: bool = False,
+        views: Iterable[str] | None = None,
+        layout: LayoutLike = None,
     ) -> None:
         if not all(hasattr(run, attribute) for attribute in ("trace", "scenario", "now_ms")):
             raise ConfigError(
@@ -35,4 +42,4 @@ class Replay(Lab):
                 'Replay(Recording.load("run.parquet"))'
             )
         recording = run.recording if isinstance(run, Cluster) else run
-        super().__init__(recording, views=views, layout=layout)
+        super().__init__(recording, hide_fates=hide_fates, views=views, layout=layout)

@@ -24,6 +24,7 @@ from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box
 from widgets.lab import Lab
 from widgets.page.html_export import page_html
+from widgets.play.frame_source import without_fates
 from widgets.play.story_steps import Step, StoryProgress, check_text
 from widgets.views.caption.caption import Caption, caption_state
 from widgets.views.commit_plot.commit_lines import RecentLines
@@ -213,6 +214,8 @@ def _steps_svg(run: Run, story: StoryProgress) -> str:
     for number, step in enumerate(story.steps, start=1):
         heading = f"Step {number} of {len(story.steps)}, at {step.at_ms:,.0f} ms"
         view = run.trace.view_at(step.at_ms)
+        if step.hide_fates:
+            view = without_fates(view)
         cards = []
         if "ring" in step.show:
             cards.append(ring_svg(view))

@@ -145,3 +145,73 @@ def test_a_story_fits_into_a_laptops_notebook_at_every_step(notebook: Page, code
         heights.add(round(lab["height"]))
     (height,) = heights
     assert height <= page.locator(".jp-WindowedPanel-outer:visible").bounding_box()["height"]
+
+
+QUESTION = """
+from widgets import Step, Story, raft_in_five_minutes
+both = ["ring", "logs"]
+story = Story("A partition", raft_in_five_minutes().run, [
+    Step(1400, "Who can win?", show=both, hide_fates=True),
+    Step(1740, "Say what must change. Figure 2", show=both, hide_fates=True),
+    Step(1880, "The logs agree.", show=both),
+])
+"""
+
+
+def ask_and_reveal(page: Page) -> None:
+    """A lecturer's way through QUESTION. The markup has all tooltips and accessible names."""
+    lab = page.locator(".rl-lab")
+    reveal = page.locator("[data-do=reveal]:visible")
+
+    def expect_answer(caption: str, answer: str, *, is_shown: bool) -> None:
+        expect(lab.locator("[data-arrived] p[data-current]")).to_contain_text(
+            caption, timeout=LIMIT_MS
+        )
+        expect(reveal).to_have_text("Hide" if is_shown else "Reveal")
+        page.wait_for_function(
+            """([answer, isShown]) => isShown === [
+                ...document.querySelectorAll(".rl-ring svg, .rl-log"),
+            ].some((node) => node.outerHTML.includes(answer))""",
+            arg=[answer, is_shown],
+        )
+
+    def boxes() -> list[object]:
+        nodes = lab.locator(".rl-texts, .rl-turn button:not([data-do=reveal]), .rl-ring, .rl-log")
+        return [node.bounding_box() for node in nodes.all()]
+
+    expect_answer("Who can win?", "can't win", is_shown=False)
+    first_boxes = boxes()
+    reveal.click()
+    expect_answer("Who can win?", "can't win", is_shown=True)
+    assert boxes() == first_boxes
+    page.keyboard.press("PageDown")
+    expect_answer("must change", "and will be overwritten", is_shown=False)
+    expect(lab.locator("p[data-current] .rl-section")).to_have_text("Figure 2")
+    page.keyboard.press("PageDown")
+    expect_answer("must change", "and will be overwritten", is_shown=True)
+    page.keyboard.press("PageDown")
+    expect(reveal).to_have_count(0)
+    assert boxes() == first_boxes
+    page.keyboard.press("PageUp")
+    expect_answer("must change", "and will be overwritten", is_shown=False)
+
+    button(page, "story-leave").click()
+    expect(lab.locator(".rl-status [data-do=reveal]")).to_be_visible()
+    expect_answer("must change", "and will be overwritten", is_shown=False)
+    reveal.press("Enter")
+    expect_answer("must change", "and will be overwritten", is_shown=True)
+    expect(lab.locator(".rl-track > svg > g")).to_be_visible()
+
+
+def test_an_exported_step_hides_what_will_happen_until_the_click(browser: Browser, tmp_path: Path):
+    names = {}
+    exec(QUESTION, names)
+    path = tmp_path / "story.html"
+    names["story"].to_html(path)
+    with browser.new_context(viewport=LAPTOP, offline=True) as context:
+        page = context.new_page()
+        page.goto(f"{path.as_uri()}#1")
+        ask_and_reveal(page)
+        button(page, "reveal").last.click()
+        expect(page.locator(".rl-track > svg > g")).to_be_hidden()
+        expect(page.locator(".rl-timeline-track")).to_be_hidden()

@@ -11,6 +11,7 @@ from helpers.paths import ROOT
 
 from raftcore import Cluster, Role
 from raftcore._support.lab_files import LABS, is_for_students
+from raftcore.checks import Fate, can_win, entry_fate
 from raftcore.cluster.scripting import run_until_view
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed, MessageSent
@@ -169,15 +170,29 @@ def test_question_4_the_next_leader_decides_on_an_uncommitted_write():
     assert "twice" in second.violations[0].sentence
 
 
-def test_questions_1_and_5_come_before_the_story_shows_their_answers(story: Story):
+def test_question_1_comes_before_the_story_shows_its_answer(story: Story):
     asked = dict(re.findall(r"answer question (\d) at step (\d+)", LESSON))
     assert dict(re.findall(r"\*\*(\d)\. At step (\d+)", LESSON)) == asked
-    election, partition = int(asked["1"]), int(asked["5"])
+    election = int(asked["1"])
     assert not at_step(story, election).view.leaders
     assert not any("majority" in step.caption for step in story.steps[:election])
-    view = at_step(story, partition).view
-    assert [leader.id for leader in view.leaders] == ["S2"]
-    assert all(link.up for link in view.links.values()), "after the split, the lab says who can win"
+
+
+def test_question_5_hides_who_can_win_and_what_will_be_overwritten(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    monkeypatch.chdir(tmp_path)
+    [code] = re.findall(r"```python\n(.*?)```", LESSON, re.DOTALL)
+    names = names_after(code)
+    assert (tmp_path / "partition.html").is_file()
+    assert [step.hide_fates for step in names["steps"]] == [True, True, False]
+    trace = names["story"].run.trace
+    split, diverged, repaired = (trace.view_at(step.at_ms) for step in names["steps"])
+    assert [leader.id for leader in split.leaders] == ["S2"]
+    assert can_win(split) == ("S3", "S4", "S5")
+    assert entry_fate(diverged, "S1", 4) is Fate.COMMITTED
+    assert entry_fate(diverged, "S1", 5) is Fate.WILL_BE_OVERWRITTEN
+    assert len({server.log.end for server in repaired.servers.values()}) == 1
 
 
 def test_question_5_only_the_leader_with_a_majority_commits(story: Story):

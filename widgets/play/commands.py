@@ -190,6 +190,12 @@ class LeaveStory(Struct, frozen=True, tag=True):
     """Continue in the whole lab, at the moment of the story's step."""
 
 
+class CoverFates(Struct, frozen=True, tag=True):
+    """Reveal what the lab or the story's step hides, or hide it again."""
+
+    is_covered: bool
+
+
 class AskAboutEntry(Struct, frozen=True, tag=True):
     """Why is this entry not committed?"""
 
@@ -250,6 +256,7 @@ PlayerCommand: TypeAlias = (
     | Dismiss
     | GoToStep
     | LeaveStory
+    | CoverFates
     | Question
     | CloseAnswer
 )

@@ -90,6 +90,7 @@ class LabState(Struct, frozen=True, kw_only=True):
         submitted: How many commands the user has submitted with the lab's controls.
         own_request: The latest of those commands, while it takes precedence over other requests.
         story: The current story or introduction.
+        fates_covered: Whether the button Reveal hides what will happen; None without that button.
         shown_ms: The moment shown. A compared run that has not got that far shows its end.
         first_difference: Where the selected and the compared run first differ.
         why: The user's open question, with its answer.
@@ -106,6 +107,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     run_to_delete: int | None = None
     undo_text: str = ""
     story: StoryProgress | None = None
+    fates_covered: bool | None = None
     fork_progress: ForkProgress | None = None
     clipboard: ClipboardText = ClipboardText()
     submitted: int = 0

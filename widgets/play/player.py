@@ -33,6 +33,7 @@ from _thread import RLock
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
 from itertools import count
+from math import inf
 from threading import current_thread, main_thread
 
 from raftcore import Cluster
@@ -64,6 +65,7 @@ from widgets.text.settings import settings_text, unusual_settings
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
 RECORDING_IS_READ_ONLY = "this is a recording, which takes no actions; fork it, and act on the fork"
+REVEAL_FIRST = "The answer could give away what will happen. Click Reveal to see it."
 PLAYED_ELSEWHERE = "Paused, because another lab or view is now playing this run."
 
 LIFECYCLE_LOCK = RLock()
@@ -130,6 +132,10 @@ class Player:
         """The lab's story, if it has one. In the mode "story", playing stops at its step."""
         self._introduction: Introduction | None = None
         """While there is one, it sets the speed and advances the cluster."""
+        self._fates_locked_until_ms = -inf
+        """Up to this moment, a quiz or a challenge hides the fates, and no click reveals them."""
+        self.fates_covered: bool | None = None
+        """Whether the fates wait for a click on Reveal. None if the lab has no such button."""
         self.slow_motion = SlowMotion(self, self._playhead, LIFECYCLE_LOCK)
 
         # Feedback for the user, which each frame carries.
@@ -287,6 +293,8 @@ class Player:
             at_ms = from_ms if play else story.step.at_ms
             self.playhead.switch_to(fork or story_branch.run, at_ms, made_from=story_branch)
             self.story = story
+            if story.mode == "story":  # Opening the whole lab neither reveals nor hides.
+                self.cover_fates(True if story.step.hide_fates else None)
             self.speed = speed
 
         self.switch(select)
@@ -319,8 +327,18 @@ class Player:
     def hide_fates(self, until_ms: float) -> None:
         """Up to this moment, hide which entries are safe and who can win. -inf hides nothing."""
         with self._lock:
-            for source in self.playhead.frame_sources:
-                source.hides_fates_until_ms = until_ms
+            self._fates_locked_until_ms = until_ms
+            self._update_hiding()
+
+    def cover_fates(self, is_covered: bool | None) -> None:
+        """Hide them at every moment, or stop that. With None, there is no button Reveal."""
+        with self._lock:
+            self.fates_covered = is_covered
+            self._update_hiding()
+
+    def _update_hiding(self) -> None:
+        for source in self.playhead.frame_sources:
+            source.hides_fates_until_ms = inf if self.fates_covered else self._fates_locked_until_ms
         self._pacer.wake()
 
     def seek(self, move: Callable[[], None]) -> None:
@@ -457,7 +475,12 @@ class Player:
     def why(self) -> AnsweredQuestion | None:
         """The open question, with its answer at the moment shown."""
         question = self._open_question
-        return question.answer(self.playhead.moment_of(question.source)) if question else None
+        if question is None:
+            return None
+        answer = question.answer(self.playhead.moment_of(question.source))
+        if self.fates_covered and question.looks_ahead:
+            return AnsweredQuestion(answer.question, REVEAL_FIRST)
+        return answer
 
     @property
     def fork_prompt(self) -> str:
@@ -723,6 +746,7 @@ class Player:
             run_to_delete=self.run_to_delete,
             undo_text=undo_text(moments, self.setup),
             story=self._introduction.story if self._introduction else self.story,
+            fates_covered=self.fates_covered,
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,
             submitted=self._submission_count,

@@ -182,6 +182,15 @@ def leave_story(player: Player) -> None:
     player.set_speed(DEFAULT_SPEED)
 
 
+def cover_fates(player: Player, is_covered: bool) -> None:
+    """Do what a click on Reveal or Hide asks for. What a quiz or a challenge hides stays hidden."""
+    if player.fates_covered is None:  # The story may have gone on to a step without the button.
+        return
+    player.cover_fates(is_covered)
+    if not is_covered and player.playhead.moments[0].hides_fates:
+        player.confirmation = "What will happen stays hidden until you have answered the question."
+
+
 PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.PlayRun: lambda player, _: player.play(),
     commands.PauseRun: lambda player, _: player.pause(),
@@ -213,5 +222,6 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
         story_of(player).at(command.index), play=command.play
     ),
     commands.LeaveStory: lambda player, _: leave_story(player),
+    commands.CoverFates: lambda player, command: cover_fates(player, command.is_covered),
     commands.CloseAnswer: lambda player, _: player.close_answer(),
 }

@@ -11,7 +11,7 @@ from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scalars import check_count
+from raftcore.vocabulary.scalars import check_bool, check_count
 from raftcore.vocabulary.validation import as_list, check_time
 
 PARTS = ("ring", "logs", "stores", "plot", "match_index")
@@ -39,6 +39,8 @@ class Step:
         entry: The index of an entry to highlight, in the logs of `servers` or else in all logs.
         task: Something for the reader to try in the whole lab. It is left out where there is no
             lab: in a saved notebook's picture, and in a page that is exported without links.
+        hide_fates: Hide which entries are safe or will be overwritten, and who can win an election,
+            until a click on Reveal. They are hidden again whenever the story comes to this step.
 
     Raises:
         ConfigError: An argument is invalid, or `entry` is given without "logs" in `show`.
@@ -53,6 +55,7 @@ class Step:
     servers: tuple[ServerId, ...]
     entry: int | None
     task: str
+    hide_fates: bool
 
     def __init__(
         self,
@@ -63,6 +66,7 @@ class Step:
         servers: Sequence[ServerId] = (),
         entry: int | None = None,
         task: str = "",
+        hide_fates: bool = False,
     ) -> None:
         self.at_ms = check_time("show a step at", at_ms)
         self.caption = check_text("caption", caption)
@@ -70,6 +74,7 @@ class Step:
         self.servers = _names("servers", servers, '["S1", "S2"]')
         self.entry = None if entry is None else check_count("entry", entry)
         self.task = check_text("task", task, may_be_empty=True)
+        self.hide_fates = check_bool("hide_fates", hide_fates)
         if not self.show or not set(self.show) <= set(PARTS):
             raise ConfigError(
                 f"show={short_repr(list(self.show))} must name one or more of {', '.join(PARTS)}"

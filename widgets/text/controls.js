@@ -200,3 +200,11 @@ const TIME_OUT_WITH_PRE_VOTE = {
 export function aboutControl(name, { pre_vote }) {
   return (name === "time_out" && pre_vote ? TIME_OUT_WITH_PRE_VOTE : CONTROL_TEXTS[name]).about;
 }
+
+/** The button of a lab or a story's step that hides what will happen. */
+export const REVEAL = {
+  reveal: "Reveal",
+  hide: "Hide",
+  aboutReveal: "Show what will happen to the entries and in the next election",
+  aboutHide: "Hide what will happen to the entries and in the next election",
+};

@@ -13,18 +13,27 @@ from widgets.views.caption.state import CaptionState, StepState
 
 
 class Caption(View):
-    """Sends GoToStep, LeaveStory and Dismiss (play/commands.py)."""
+    """Sends GoToStep, LeaveStory, CoverFates and Dismiss (play/commands.py)."""
 
     _esm = read_assets("js/dist/caption.js")
     _css = read_assets("views/caption/caption.css", "views/caption/stage.css")
 
     def inputs(self, frame: Frame) -> object:
-        return frame.lab.story, has_arrived(frame)
+        return frame.lab.story, has_arrived(frame), frame.lab.fates_covered
 
     def view_state(self, frame: Frame) -> CaptionState:
         if frame.lab.story is None:
-            return {"title": "", "steps": [], "mode": "", "index": 0, "arrived": False}
-        return caption_state(frame.lab.story, arrived=has_arrived(frame))
+            return {
+                "title": "",
+                "steps": [],
+                "mode": "",
+                "index": 0,
+                "arrived": False,
+                "fates_covered": None,
+            }
+        return caption_state(
+            frame.lab.story, arrived=has_arrived(frame), fates_covered=frame.lab.fates_covered
+        )
 
     def handle_locally(self, command: UiCommand) -> bool:
         """Hold the introduction while the lab is out of view. Any other command would end it."""
@@ -41,13 +50,16 @@ def has_arrived(frame: Frame) -> bool:
     return story is not None and is_same_time(frame.view.at_ms, story.step.at_ms)
 
 
-def caption_state(story: StoryProgress, *, arrived: bool) -> CaptionState:
+def caption_state(
+    story: StoryProgress, *, arrived: bool, fates_covered: bool | None = None
+) -> CaptionState:
     return {
         "title": story.title,
         "steps": [_step_state(story, index) for index in range(len(story.steps))],
         "mode": story.mode,
         "index": story.index,
         "arrived": arrived,
+        "fates_covered": fates_covered,
     }
 
 
@@ -63,5 +75,6 @@ def _step_state(story: StoryProgress, index: int) -> StepState:
         "servers": list(step.servers),
         "entry": step.entry or 0,
         "task": step.task,
+        "hide_fates": step.hide_fates,
         "link": "",
     }

@@ -20,6 +20,7 @@ class StepState(TypedDict):
     servers: list[str]
     entry: int
     task: str
+    hide_fates: bool
     link: str
 
 
@@ -30,6 +31,7 @@ class CaptionState(TypedDict):
         mode: "story" shows one step, "lab" the whole lab, and "introduction" a line of text in a
             normal lab. It is "" if there is no story, or once an introduction has ended.
         arrived: Whether the run has reached the moment that the step describes.
+        fates_covered: Whether the step still hides what will happen; None if it hides nothing.
     """
 
     title: str
@@ -37,3 +39,4 @@ class CaptionState(TypedDict):
     mode: Literal["story", "lab", "introduction", ""]
     index: int
     arrived: bool
+    fates_covered: bool | None

@@ -1,0 +1,186 @@
+"""A lab or a story's step with `hide_fates` gives nothing away until a click on Reveal."""
+
+import json
+import re
+import zlib
+from base64 import b64decode
+from math import inf
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import pytest
+
+from raftcore import Cluster
+from raftcore.fuzz.runs.initial_logs import random_logs
+from raftcore.vocabulary.errors import ConfigError
+from widgets import Lab, Replay, Step, Story
+from widgets.course import Challenge
+from widgets.play import player as player_module
+from widgets.play.pacer import start_pacer
+from widgets.play.player import Player
+from widgets.play.player_commands import handle_command
+from widgets.views.base import View
+
+FORECAST = re.compile(
+    r"overwrit(ten|e )|\bsafe\b|\bbe lost|\b(can|can't) (still )?win|must delete|up-to-date log"
+    r'|"fate": "\w|"first_loss": \d|"can_win": (true|false)'
+)
+"""How a view's state or picture says what will become of an entry, or who can win."""
+PARTS = ("ring", "logs", "stores", "plot", "match_index")
+
+
+@pytest.fixture(autouse=True)
+def _no_time_passes(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(player_module, "start_pacer", lambda _: start_pacer(lambda _: None))
+
+
+def diverging_run(seed: int) -> tuple[Cluster, list[float]]:
+    """Random logs, and a leader in a minority while both sides get writes; with some moments."""
+    random = Random(seed)
+    logs, _ = random_logs(random, 5)
+    cluster = Cluster(5, seed=seed, logs=logs)
+    moments = [0.0]
+    leader = cluster.run_until_elected()
+    others = [name for name in cluster.server_ids if name != leader]
+    random.shuffle(others)
+    cluster.run_for(random.uniform(0, 80))
+    cluster.partition([leader, *others[: random.randrange(2)], "C1"])
+    cluster.submit("SET x 1", client="C1", through=leader)
+    for number in range(3):
+        cluster.run_for(random.uniform(20, 300))
+        moments.append(cluster.now_ms)
+        cluster.submit("SET x 2", client=f"C{number + 2}", through=others[-1])
+    cluster.heal()
+    cluster.run_for(random.uniform(0, 60))
+    return cluster, [*moments, cluster.now_ms]
+
+
+def click(lab: Lab, kind: str, **fields: object) -> None:
+    handle_command(lab._player, {"type": kind, **fields})
+
+
+def screen(lab: Lab) -> str:
+    """All that the views send to the browser, which makes its tooltips and names from it."""
+    player = lab._player
+    player.publish()
+    views = [view for view in player.playhead.observers if isinstance(view, View)]
+    states = [view.view_state(player.playhead.main._frame) for view in views]
+    return json.dumps([*states, *(view.state for view in views)]) + lab.picture()._repr_html_()
+
+
+def answers(lab: Lab) -> str:
+    """What Why? says about the leader, the waiting clients and the last entry of each log."""
+    view = lab._player.playhead.view
+    questions: list[dict[str, Any]] = [{"type": "AskAboutLeader"}]
+    questions += [{"type": "AskAboutClient", "client": client} for client in view.pending]
+    for name, server in view.servers.items():
+        questions.append({"type": "AskAboutEntry", "server": name, "index": server.log.last_index})
+    texts = []
+    for question in questions:
+        handle_command(lab._player, question)
+        texts.append(lab._player.why.answer)
+    return " ".join(texts)
+
+
+def forecasts(text: str) -> set[str]:
+    return {match.group() for match in FORECAST.finditer(text)}
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_a_lab_gives_nothing_away_until_the_click(seed: int):
+    cluster, moments = diverging_run(seed)
+    revealed = set()
+    opened = Replay(cluster, hide_fates=True) if seed % 2 else Lab(cluster, hide_fates=True)
+    with opened as lab:
+        for at_ms in moments:
+            click(lab, "GoToTime", at_ms=at_ms)
+            assert not forecasts(screen(lab) + answers(lab))
+            click(lab, "CoverFates", is_covered=False)
+            revealed |= forecasts(screen(lab))
+            click(lab, "CoverFates", is_covered=True)
+    assert revealed
+
+
+def patched(old: Any, patch: Any) -> Any:
+    """As `applyPatch` in replay_data.js."""
+    if isinstance(patch, list):
+        return patch[0]
+    new = old.copy()
+    for key, change in patch.items():
+        place = int(key) if isinstance(old, list) else key
+        new[place] = patched(old[place], change)
+    return new
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_story_gives_nothing_away_in_its_picture_or_its_page(seed: int, tmp_path: Path):
+    cluster, moments = diverging_run(seed)
+    steps = [Step(at_ms, "And now?", show=PARTS, hide_fates=True) for at_ms in moments]
+    story = Story("A question", cluster, steps)
+    with story.lab() as lab:
+        assert not forecasts(lab._saved_svg(cluster.view))
+    story.to_html(tmp_path / "story.html")
+    html = (tmp_path / "story.html").read_text(encoding="utf-8")
+    page = json.loads(zlib.decompress(b64decode(re.findall("data-replay>(.*?)<", html)[0])))
+    assert not forecasts(json.dumps(page["narrations"]))
+    state = page["first"]
+    revealed = set()
+    for patch in [{}, *page["patches"]]:
+        state = patched(state, patch)
+        assert not forecasts(json.dumps(state | state["covered"]))
+        revealed |= forecasts(json.dumps(state))
+    assert revealed
+
+
+def test_a_step_hides_again_on_return_and_the_whole_lab_keeps_its_state():
+    cluster, moments = diverging_run(0)
+    steps = [Step(moments[1], "And now?", hide_fates=True), Step(moments[1], "This.")]
+    with Story("A question", cluster, steps).lab(2) as lab:
+        clicks = [
+            ("CoverFates", {"is_covered": True}, True),  # This step has no such button.
+            ("GoToStep", {"index": 0, "play": False}, False),
+            ("CoverFates", {"is_covered": False}, True),
+            ("LeaveStory", {}, True),
+            ("GoToStep", {"index": 0, "play": False}, False),
+            ("LeaveStory", {}, False),
+            ("GoToStep", {"index": 1, "play": False}, True),
+        ]
+        for kind, fields, shows_fates in clicks:
+            click(lab, kind, **fields)
+            assert bool(forecasts(screen(lab))) == shows_fates
+
+
+@pytest.mark.parametrize("hide_fates", [False, True])
+def test_the_click_does_not_reveal_what_a_quiz_hides(hide_fates: bool):
+    cluster, moments = diverging_run(0)
+    with Lab(cluster, hide_fates=hide_fates) as lab:
+        Player.of(cluster).hide_fates(cluster.now_ms)
+        click(lab, "GoToTime", at_ms=moments[1])
+        click(lab, "CoverFates", is_covered=False)
+        assert not forecasts(screen(lab))
+        assert ("until you have answered" in screen(lab)) == hide_fates
+        Player.of(cluster).hide_fates(-inf)
+        assert forecasts(screen(lab))
+
+
+def test_an_answered_quiz_does_not_reveal_what_the_lab_hides():
+    cluster, moments = diverging_run(0)
+    with Lab(cluster, hide_fates=True) as lab:
+        click(lab, "GoToTime", at_ms=moments[1])
+        Player.of(cluster).hide_fates(-inf)
+        assert not forecasts(screen(lab))
+
+
+def test_a_challenge_has_no_button_and_ignores_its_command():
+    with Challenge("Two leaders") as lab:
+        click(lab, "CoverFates", is_covered=False)
+        assert lab._player.fates_covered is None
+        assert lab._player.playhead.view.entry_history is None
+
+
+def test_hide_fates_must_be_true_or_false():
+    with pytest.raises(ConfigError, match="hide_fates='no' must be True or False"):
+        Lab(Cluster(), hide_fates="no")
+    with pytest.raises(ConfigError, match="hide_fates='no' must be True or False"):
+        Step(0, "A question.", hide_fates="no")

@@ -26,6 +26,7 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Action, SetLink
 from raftcore.vocabulary.events import Acted, Event, MessageDelivered
 from raftcore.vocabulary.migrations.scenarios import without_any_pins
+from raftcore.vocabulary.migrations.tasks import as_saved
 from raftcore.vocabulary.scenario import Scenario, gesture_numbers
 
 
@@ -116,6 +117,8 @@ class Attempt:
 
     def judgement_at(self, position: int) -> Judgement:
         """The judgement after the given number of events."""
+        if position < self._start.position:
+            return Judgement(f"The challenge begins at {self._start.at_ms:,.0f} ms")
         if position > self._position and not self._is_over:
             self._read(min(position, len(self._run.trace)))
         count = bisect_right(self._judgements, position, key=lambda pair: pair[0])
@@ -238,7 +241,7 @@ def is_other_direction(first: Action, second: Action) -> bool:
 
 def why_other_start(start: Start, scenario: Scenario) -> str:
     """Why a run with this scenario did not begin as the challenge does; "" if it did."""
-    expected_scenario = without_any_pins(start.scenario)
+    expected_scenario = without_any_pins(as_saved(start.scenario, scenario))
     scenario = without_any_pins(scenario)
     for field in ("size", "seed", "config", "rules", "logs", "term", "application"):
         if getattr(expected_scenario, field) != getattr(scenario, field):

@@ -180,6 +180,10 @@ def handle_refusal(me: NodeState, progress: Progress, reply: AppendEntriesReply)
     if retry_from < progress.next_index:
         progress.probe_from(retry_from)
         me.emit_progress(reply.follower_id)
+        change = me.leader_state.change if me.leader_state else None
+        is_new = reply.follower_id not in me.configuration.voters
+        if change and is_new and not me.config.fast_backtracking:
+            change.heard_ms = me.now_ms  # a long way back does not make it too slow (thesis 4.2.1)
 
 
 def backtrack(me: NodeState, reply: AppendEntriesReply) -> Index:

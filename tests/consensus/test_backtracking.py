@@ -5,7 +5,10 @@ from random import Random
 import pytest
 from helpers.seeds import seeds
 
-from raftcore import FIGURE_2, AppendEntriesReply, Cluster
+from raftcore import FIGURE_2, AppendEntriesReply, Cluster, Rules
+from raftcore.checks.liveness.overdue import overdue
+from raftcore.consensus.replication import handle_append_entries_reply
+from raftcore.fuzz.liveness.liveness_after_heal import why_not_live_after_heal
 from raftcore.vocabulary.events import MessageDelivered, MessageSent, ProgressChanged
 
 
@@ -66,3 +69,45 @@ def test_repair_ends_despite_pipelining_snapshots_and_late_or_repeated_refusals(
                 retreats += 1
             next_index = event.next_index
     assert retreats
+
+
+def far_behind(seed: int) -> Cluster:
+    """S2 is about to lead, and needs S1, to whose log it goes back for more than 10 s."""
+    log = "1 " * Random(seed).randint(400, 500)
+    cluster = Cluster(seed=seed, config=FIGURE_2, logs={"S1": "", "S2": log, "S3": log})
+    cluster.crash("S3")
+    cluster.time_out("S2")
+    return cluster
+
+
+@pytest.mark.parametrize("seed", seeds(1, weekly=10))
+def test_a_long_way_back_is_no_violation_of_liveness(seed: int):
+    assert why_not_live_after_heal(far_behind(seed)) is None
+    cluster = far_behind(seed)
+    cluster.submit("SET x 1")
+    for _ in range(16):
+        cluster.run_for(1_000)
+        assert overdue(cluster.view, 0, cluster.config, cluster.trace.view_at) is None
+
+
+def test_a_leader_that_never_goes_back_is_still_overdue():
+    logs = {"S1": "", "S2": "1 1 1", "S3": "1 1 1"}
+
+    def ignore_refusals(me, reply):
+        if reply.success:
+            handle_append_entries_reply(me, reply)
+
+    rules = Rules(handle_append_entries_reply=ignore_refusals)
+    cluster = Cluster(config=FIGURE_2, logs=logs, rules=rules)
+    cluster.time_out("S2")
+    cluster.run_for(12_000)
+    assert overdue(cluster.view, 0, cluster.config, cluster.trace.view_at).kind == "behind"
+
+
+def test_a_leader_waits_for_a_new_server_while_it_goes_back():
+    """Thesis 4.2.1 gives up on a server that is down or slow, and this one is neither."""
+    cluster = Cluster(config=FIGURE_2, logs={"S1": "1 " * 150})
+    cluster.run_until_converged()
+    cluster.add_server("S2")
+    cluster.run_for(7_000)
+    assert cluster.view.configuration.voters == ("S1", "S2")

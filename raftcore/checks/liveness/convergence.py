@@ -53,6 +53,16 @@ def snapshot_ms(view: ClusterView, config: Config) -> float:
     return view.largest_snapshot_bytes // config.snapshot_chunk_bytes * broadcast_ms(config)
 
 
+def backtracking_ms(view: ClusterView, config: Config) -> float:
+    """The time allowed for going back one entry at a time, to where the logs of this view agree."""
+    if config.fast_backtracking:
+        return 0.0
+    servers = view.servers.values()
+    last_index = max(server.log.last_index for server in servers)
+    agreed_index = min((server.commit_index for server in servers if server.alive), default=0)
+    return (last_index - agreed_index) * broadcast_ms(config)
+
+
 def answer_limit_ms(config: Config, servers: int) -> float:
     """The time allowed for an answer: an election, and two tries of every server."""
     attempt_ms = config.client_retry_ms + 4 * farthest_client_ms(config)  # with a redirect

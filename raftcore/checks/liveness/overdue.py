@@ -22,6 +22,7 @@ from raftcore.checks.liveness.convergence import (
     BEHIND,
     NotConverged,
     answer_limit_ms,
+    backtracking_ms,
     can_answer_in_time,
     catches_up,
     check_convergence,
@@ -83,6 +84,9 @@ def overdue(
     if effective_config is None or not has_reliable_network(effective_config):
         return None
     period_ms = convergence_limit_ms(config)
+    # The view is needed only in this case, and it is not free.
+    if not config.fast_backtracking and now.at_ms - since_ms >= period_ms:
+        since_ms += backtracking_ms((exactly_at or view_at)(since_ms), effective_config)
     since_ms += _slow_clock_ms(now, config)
     if now.at_ms - since_ms < period_ms:
         return None

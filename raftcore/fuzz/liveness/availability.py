@@ -18,6 +18,7 @@ from raftcore.checks.liveness.convergence import (
     ANSWERED,
     NotConverged,
     answer_limit_ms,
+    backtracking_ms,
     can_answer_in_time,
     check_convergence,
     check_not_refused,
@@ -118,6 +119,7 @@ def _check_probes(
     if not can_answer_in_time(config, size) or not reason_to_answer(cluster.view):
         return NOT_APPLICABLE
     limit_ms = answer_limit_ms(config, size) + snapshot_ms(cluster.view, config)
+    limit_ms += backtracking_ms(cluster.view, config)
     began_ms = cluster.now_ms
     since_ms = began_ms  # since this time, the cluster should have been able to answer
     probes = ProbeClients(cluster, commands)

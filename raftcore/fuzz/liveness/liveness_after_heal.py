@@ -10,6 +10,7 @@ from raftcore.checks.liveness.convergence import (
     CONVERGENCE,
     CONVERGING,
     NotConverged,
+    backtracking_ms,
     check_convergence,
     convergence_limit_ms,
     snapshot_ms,
@@ -172,6 +173,7 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
         action.server for action in cluster.scenario.actions if isinstance(action, FlipBit)
     }
     limit_ms = convergence_limit_ms(cluster.config) + snapshot_ms(cluster.view, cluster.config)
+    limit_ms += backtracking_ms(cluster.view, cluster.config)
     end_ms = cluster.now_ms + limit_ms
     leaderships = 0
     while cluster.now_ms < end_ms:

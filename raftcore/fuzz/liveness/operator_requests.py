@@ -13,6 +13,7 @@ from msgspec import Struct
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     NotConverged,
+    backtracking_ms,
     check_convergence,
     convergence_limit_ms,
 )
@@ -103,6 +104,7 @@ def _try_request(cluster: Cluster, request: OperatorRequest) -> str:
         except ControlError as refusal:
             problem = f"were refused: {refusal}"
         end_ms = cluster.now_ms + convergence_limit_ms(cluster.config)
+        end_ms += backtracking_ms(cluster.view, cluster.config)
         while cluster.now_ms < end_ms:
             cluster.run_for(cluster.config.heartbeat_ms)
             if request.is_done(cluster.view) and check_convergence(cluster.view) is None:

@@ -36,7 +36,7 @@ from widgets.views.base import View
 from widgets.views.narration.narration import NarrationLine
 from widgets.views.status.status_line import StatusLine
 
-MOST_STEPS = 12
+MOST_STEPS = 15
 MOST_STOPS = 6
 LONGEST_WAIT_MS = 1_000
 """Simulated time: 20 seconds at the default speed."""

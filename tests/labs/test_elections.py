@@ -138,8 +138,9 @@ def test_the_steps_show_how_an_old_leader_is_refused_and_steps_down():
     student.click("Heal")
     assert student.leaders == {"S2": 1, "S5": 2}
     sentences = student.step_until(lambda: len(student.leaders) == 1)
-    for server in ("S1", "S3", "S4", "S5"):
-        assert Mentions(f"{server} refuses S2") in sentences
+    assert sentences[0] == Mentions("S4 refuses S2 … term 1 … term 2")
+    refusers = {name for name, server in student.view.servers.items() if server.refusal}
+    assert refusers == {"S1", "S3", "S4", "S5"}
     assert sentences[-1] == Mentions("S2 … term 2 … steps down")
     assert student.leaders == {"S5": 2}
 

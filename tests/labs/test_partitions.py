@@ -150,10 +150,11 @@ def test_the_steps_show_how_entries_of_an_earlier_term_are_refused():
         if isinstance(sent.message, AppendEntries) and sent.message.term == 1
     }
     assert len(late) == 4
-    sentences = student.step_until(lambda: late.isdisjoint(student.view.messages))
-    assert len(sentences) == 4
+    student.click("NextNotable")
+    assert student.sentence == Mentions("S4 refuses S1 … term 1 … term 2")
+    student.play_until(lambda: late.isdisjoint(student.view.messages))
     for server in ("S2", "S3", "S4", "S5"):
-        assert Mentions(f"{server} refuses S1 … term 1 … term 2") in sentences
+        assert student.view.servers[server].refusal.term == 1
         assert student.logs[server].endswith("2 2 2")
 
 

@@ -57,6 +57,9 @@ def test_the_steps_show_the_answer_between_the_commit_and_the_followers():
     assert sentences == [
         Mentions("S1 … C1 … ask S2"),
         Mentions("S2 appends … entry 2"),
+        Mentions("S2 has stored entry 2, and sends it … needs 2 more confirmations"),
+        Mentions("has stored entry 2, and tells S2"),
+        Mentions("confirmation of entry 2 reaches S2 … needs 1 more confirmation"),
         Mentions("3 of 5 … confirmed entry 2 … S2 commits"),
         Mentions("C1 is told … SET x 1"),
         Mentions("learns from S2 … entry 2 is committed"),

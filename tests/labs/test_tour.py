@@ -214,8 +214,12 @@ def test_the_steps_show_the_entry_the_commit_and_a_follower_that_learns_of_it():
     assert student.sentence == Mentions("S2 appends … SET city Rome … entry 4")
     assert [server.log.last_index for server in student.view.servers.values()] == [3, 4, 3, 3, 3]
     assert student.values("city") == ["Paris"] * 5
-    student.click("NextNotable")
-    assert student.sentence == Mentions("3 of 5 … confirmed entry 4 … S2 commits")
+    assert student.step_until(lambda: "Rome" in student.values("city")) == [
+        Mentions("S2 has stored entry 4, and sends it … needs 2 more confirmations"),
+        Mentions("has stored entry 4, and tells S2"),
+        Mentions("confirmation of entry 4 reaches S2 … needs 1 more confirmation"),
+        Mentions("3 of 5 … confirmed entry 4 … S2 commits"),
+    ]
     assert set(student.logs.values()) == {"1 1 1 1"}
     assert student.values("city") == ["Paris", "Rome", "Paris", "Paris", "Paris"]
     student.step_until(lambda: student.values("city").count("Rome") == 2)

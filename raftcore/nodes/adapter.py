@@ -39,6 +39,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.nodes import protocol
 from raftcore.nodes.budget import CLOCK, StepBudget
 from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
+from raftcore.nodes.input_text import input_text
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output, RunningNode
 from raftcore.nodes.steps.check import StepCheck
@@ -282,19 +283,17 @@ class NodeAdapter:
             if self._attachment.filter and type(output) is Output:
                 output = self._attachment.filter(me, node_input, output)
             if steps is not None:
-                texts = (
-                    node.describe(node_input),
-                    node.describe(output),
-                    node.input_text(node_input),
-                )
-                steps.append(NodeStep(me.id, me.title, *texts))
+                given = node.describe(node_input)
+                answer = node.describe(output)
+                steps.append(NodeStep(me.id, me.title, given, answer, input_text(node_input)))
             self._process(node_input, output, request)
         except RuleError as error:
             node.close()
             error.problem = str(error)
             sentence = f"{me.id}: {error}"
             if self._may_explain(node_input, error):
-                sentence += f". Its input was {node.input_text(node_input)}"
+                name = node.input_name(node_input) or input_text(node_input)
+                sentence += f". Its input was {name}"
             error.args = (sentence,)
             error.servers = (me.id,)
             self._error = error

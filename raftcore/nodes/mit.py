@@ -179,11 +179,11 @@ class _MitProcess(ProgramProcess):
             value = replace(value, send=sends)
         return super().describe(value)
 
-    def input_text(self, node_input: Input) -> str:
+    def input_name(self, node_input: Input, /) -> str:
         if isinstance(node_input, OnSnapshot):
             index = node_input.snapshot.last_included_index
             return f"the service's snapshot for the call Snapshot({index}, …)"
-        return super().input_text(node_input)
+        return ""
 
     def _timeout_error(self, answer: bytearray) -> RuleError:
         self._process.send_signal(signal.SIGQUIT)  # Go prints its stacks, and exits

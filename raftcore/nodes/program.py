@@ -26,7 +26,6 @@ from raftcore._support.console import MAX_PRINTED
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.nodes.errors import node_error, timeout_error
-from raftcore.nodes.input_text import input_text
 from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, RuleError
@@ -305,8 +304,8 @@ class ProgramProcess:
     def describe(self, value: Input | AnyOutput) -> str:
         return to_json(value).decode()
 
-    def input_text(self, node_input: Input) -> str:
-        return input_text(node_input)
+    def input_name(self, _node_input: Input, /) -> str:
+        return ""
 
     def close(self) -> None:
         """Kill the process, and those that it has started."""

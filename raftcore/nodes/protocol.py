@@ -335,8 +335,8 @@ class RunningNode(Protocol):
     def describe(self, value: Input | AnyOutput) -> str:
         """Format a whole value in the notation that the node's author uses."""
 
-    def input_text(self, node_input: Input, /) -> str:
-        """Name an input in a few words, for an error message."""
+    def input_name(self, node_input: Input, /) -> str:
+        """What the node's author calls this input, or "" if the lab's words for it will do."""
 
     def close(self) -> None:
         """Stop the node at once, as in a crash. It may have stopped already."""

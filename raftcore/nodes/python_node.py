@@ -4,7 +4,6 @@ from collections.abc import Callable
 
 from raftcore._support.console import Capture
 from raftcore.nodes.errors import checked_output
-from raftcore.nodes.input_text import input_text
 from raftcore.nodes.node import Node, new_node, step_node
 from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.user_code.errors import raised_error, rule_wrapper, safe_repr
@@ -50,7 +49,8 @@ class PythonNode:
     def describe(value: Input | AnyOutput) -> str:
         return safe_repr(value, limit=1 << 20)
 
-    input_text = staticmethod(input_text)
+    def input_name(self, _node_input: Input, /) -> str:
+        return ""
 
     def close(self) -> None:
         self._node = None

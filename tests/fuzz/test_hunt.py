@@ -209,7 +209,9 @@ def test_a_hunt_that_finds_nothing_says_what_it_has_exercised_and_what_not() -> 
 
 @pytest.mark.parametrize("node", [None, PlainRaft])
 def test_the_printed_summary_is_brief_and_still_says_what_was_missed(
-    node: type[PlainRaft] | None, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    node: type[PlainRaft] | None,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
 ) -> None:
     monkeypatch.setattr(sys, "ps1", "In : ", raising=False)
     assert hunt(node=node, faults="crashes", seeds=2, size=3, cores=1) is None

@@ -166,7 +166,9 @@ class GlobalRandom(PlainRaft):
 def test_a_fork_names_the_step_that_a_node_answers_differently():
     cluster = Cluster(size=3, node=GlobalRandom)
     cluster.run_for(500)
-    sentence = r"S1: GlobalRandom answered `.*after_ms.*` in a replay, where `.* input was the start"
+    sentence = (
+        r"S1: GlobalRandom answered `.*after_ms.*` in a replay, where `.* input was the start"
+    )
     with pytest.raises(RuleError, match=sentence):
         cluster.fork()
 

@@ -80,7 +80,7 @@ def test_steps_show_s1_deleting_entry_3_and_the_new_entry_ends_up_safe():
     assert entry_fate(student.view, "S1", 3) is Fate.SAFE
 
 
-def test_steps_show_both_requests_of_the_repair_in_flight():
+def test_steps_show_all_requests_of_the_repair_in_flight():
     student = Student(REPAIR)
     seen = set()
     while student.logs["S2"] != student.logs["S1"]:
@@ -88,7 +88,7 @@ def test_steps_show_both_requests_of_the_repair_in_flight():
         messages = [it.message for it in student.view.messages.values() if it.target == "S2"]
         requests = [it for it in messages if isinstance(it, AppendEntries)]
         seen |= {(it.prev_log_index, it.prev_log_term) for it in requests}
-    assert seen == {(4, 4), (2, 1)}
+    assert seen == {(4, 4), (3, 4), (2, 1)}
     assert student.sentence == Mentions("S2 deletes entries 3–5 … S1")
 
 
@@ -107,7 +107,8 @@ def test_the_follower_is_repaired_and_nothing_is_committed():
     cluster.run_for(500)
     sends = (it for it in cluster.trace if isinstance(it, MessageSent) and it.target == "S2")
     requests = [it.message for it in sends if isinstance(it.message, AppendEntries)]
-    assert [(it.prev_log_index, it.prev_log_term) for it in requests][:2] == [(4, 4), (2, 1)]
+    preceding = [(it.prev_log_index, it.prev_log_term) for it in requests]
+    assert preceding[:3] == [(4, 4), (3, 4), (2, 1)]
     assert (terms(cluster, "S2"), cluster.view.highest_commit) == ([1, 1, 4, 4], 0)
 
 

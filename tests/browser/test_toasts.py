@@ -4,6 +4,7 @@ import random
 import re
 import string
 
+import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, open_tab, opened, submit
@@ -26,13 +27,15 @@ def are_apart(first: Locator, second: Locator) -> bool:
     )
 
 
-def test_a_long_violation_leaves_the_logs_and_the_stores_in_sight(notebook: Page):
+@pytest.mark.parametrize("views", [None, ["ring", "logs", "stores"]])
+def test_a_long_violation_leaves_the_logs_and_the_stores_in_sight(notebook: Page, views):
     lab = docked(
         notebook,
         "import time\n"
         "def stamp(store, key: str): store[key] = time.perf_counter()\n"
         "cluster = Cluster(size=3, seed=1, commands=[stamp])\n"
-        "cluster.submit('STAMP login')\ncluster.run_for(1_000)\nLab(cluster).dock()",
+        "cluster.submit('STAMP login')\ncluster.run_for(1_000)\n"
+        f"Lab(cluster, views={views}).dock()",
     )
     expect(lab.locator(".rl-notice-text")).to_be_visible(timeout=LIMIT_MS)
     for view in (".rl-lab-logs", ".rl-lab-stores"):

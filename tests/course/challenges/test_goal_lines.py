@@ -93,7 +93,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
     r"client is (?:still )?waiting": lambda now: now.view.pending,
     r"[Ss]end a command": lambda now: not now.view.pending,
     r"No client has had an answer": lambda now: now.view.config != now.first_config,
-    r"(\d+) of (\d+)": lambda now, count, goal: int(count) <= int(goal),
+    r"(\d+) of (\d+)": lambda _, count, goal: int(count) <= int(goal),
     r"(\d+) (?:of 8 )?links cut": lambda now, count: now.cut_count == int(count),
     r"Entry (\d)(?: of term (\d))? is not committed": lambda now, *entry: (
         not now.has_committed(*entry)

@@ -90,7 +90,7 @@ def test_it_says_what_earns_full_points_and_what_the_limit_is(lab: Challenge) ->
 
 
 @pytest.mark.parametrize(
-    ("name", "points"), [("Chosen leader", 9), ("Two leaders", 7), ("Figure 8", 5)]
+    "name, points", [("Chosen leader", 9), ("Two leaders", 7), ("Figure 8", 5)]
 )
 def test_it_names_the_fewest_points_that_its_limit_allows(name: str, points: int) -> None:
     with Challenge(name) as lab:

@@ -56,10 +56,14 @@ REFERENCE_RULE = "Raft's Own Rule"
 
 
 class Explanation(NamedTuple):
-    """Why a reference behaves as it does in a call, and the fields of the state that it reads."""
+    """Why a reference behaves as it does in a call, and the fields of the state that it reads.
+
+    `effect` is the difference that the reason is about, or "" for the first one.
+    """
 
     reason: str = ""
     state: tuple[tuple[str, str], ...] = ()
+    effect: str = ""
 
 
 Explain: TypeAlias = Callable[[RuleDeparture], Explanation | None]
@@ -109,11 +113,11 @@ class RuleComparison:
             self.difference = RuleDifference(
                 REFERENCE_RULE,
                 clock.now_ms,
-                f"on {server}, {call_text(title, departure)}",
+                f"on {server}, {call_text(title, departure, explanation.effect)}",
                 (server,),
                 (len(self._trace) - 1,) if self._trace else (),
                 rule=name,
-                values=difference_table(departure),
+                values=difference_table(departure, explanation.effect),
                 given=(*explanation.state, *given_values(departure.request)),
                 reason=explanation.reason,
                 error=str(error),

@@ -43,10 +43,12 @@ from raftcore.user_code.value_text import (
     votes_in_words,
 )
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.commands import Result
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntriesReply,
+    ClientReply,
     ClientRequest,
     Entry,
     RequestVoteReply,
@@ -91,7 +93,9 @@ def _parts(
     """The two values, or the parts that differ if they look alike, by a path such as ".term"."""
     if actual == expected:
         return
-    look_alike = type(actual) is type(expected) and in_words(actual) == in_words(expected)
+    is_answer = isinstance(expected, Result | ClientReply)  # their words leave out some fields
+    has_same_words = in_words(actual) == in_words(expected)
+    look_alike = type(actual) is type(expected) and (is_answer or has_same_words)
     if look_alike and isinstance(expected, Struct):
         for field, value in asdict(expected).items():
             yield from _parts(getattr(actual, field), value, show, f"{path}.{field}")
@@ -107,8 +111,8 @@ def _parts(
 # ---- a sentence with the code's names
 
 
-def call_text(title: str, departure: RuleDeparture) -> str:
-    """The first difference and the request, in a sentence about the rule with this title."""
+def call_text(title: str, departure: RuleDeparture, effect: str = "") -> str:
+    """A sentence about the rule with this title: the request, and this or the first difference."""
     request, expected, actual = departure
     if "raised" in actual:
         return f"{actual['raised']}; the reference rule raises no error"
@@ -116,7 +120,7 @@ def call_text(title: str, departure: RuleDeparture) -> str:
         error = safe_repr(expected["raised"], show=str)
         sentence = f"{title} raises no error, but the reference rule does: {error}"
     else:
-        sentence = f"{title} {in_code_names(departure, departure.effects()[0])}"
+        sentence = f"{title} {in_code_names(departure, effect or departure.effects()[0])}"
     if request is not None:
         sentence += f"; it was given {as_code(request)}"
     return f"{sentence}. {UNREAD_NOTE}" if UNREAD_VALUE in actual else sentence
@@ -240,6 +244,8 @@ def _state(effect: str, difference: Difference) -> tuple[str, str]:
         field = f"progress[{peer!r}].{field}" if is_progress else f"{field}[{peer!r}]"
     if not field:  # Such an effect's name reads as the start of a sentence: "emitted".
         return f"{effect} {as_code(actual)}", as_code(expected)
+    if field in ("votes", "pre_votes"):  # The effect is a sorted list, but the field is a set.
+        actual, expected = set(actual), set(expected)
     part = next(_parts(actual, expected, as_code))
     return f"left me.{field}{part.name} = {part.actual}", f"leaves {part.expected}"
 
@@ -267,13 +273,15 @@ _CONSEQUENCES = (DECREASED, "emitted")
 """Effects that usually follow from others. They get a row only if nothing else differs."""
 
 
-def difference_table(departure: RuleDeparture) -> tuple[ComparedValue, ...]:
-    """A row for each difference. Peers with the same difference share its row."""
+def difference_table(departure: RuleDeparture, main_effect: str = "") -> tuple[ComparedValue, ...]:
+    """A row for each difference, the main one first. Peers with the same one share its row."""
     _, expected, actual = departure
     if "raised" in expected or "raised" in actual:
         return (ComparedValue("error", _error_name(actual), _error_name(expected)),)
     effects = departure.effects()
-    causes = [effect for effect in effects if effect not in _CONSEQUENCES]
+    causes = [effect for effect in effects if effect not in (*_CONSEQUENCES, main_effect)]
+    if main_effect:
+        causes.insert(0, main_effect)
     return tuple(row for effect in causes or effects for row in _rows(departure, effect))
 
 
@@ -305,7 +313,7 @@ def given_values(request: Any) -> Iterator[tuple[str, str]]:
     if not fields.get("transferred"):  # it belongs to an extension that most rules ignore
         fields.pop("transferred", None)
     for name, value in fields.items():
-        if value is not None:
+        if value is not None and name != "at_ms":
             yield name, in_words(value)
 
 

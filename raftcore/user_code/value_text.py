@@ -14,12 +14,13 @@ from msgspec import Struct
 from msgspec.structs import fields
 
 from raftcore.checks.format import describe_entry
+from raftcore.consensus.base_state import SnapshotTransfer
 from raftcore.consensus.leader_state import PendingRead
 from raftcore.consensus.state import NodeState
 from raftcore.statemachine.command_text import format_command
 from raftcore.user_code.errors import safe_repr
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.commands import Command, Result
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -106,6 +107,8 @@ def as_short_code(value: Any, depth: int = 0) -> str:
         return f"bytearray(<{counted(len(value), 'byte')}>)"
     if kind is NodeState:
         return "me"
+    if kind is SnapshotTransfer and type(value.data) in (bytes, bytearray):
+        return f"<{counted(len(value.data), 'byte')} so far>"
     if issubclass(kind, Enum):
         return str(value.name)
     if kind is Entry:
@@ -181,7 +184,16 @@ def _struct_in_words(value: Struct) -> str:
             return _struct_in_words(value.request)
         case ClientRequest():
             return f"{value.client_id}'s {format_command(value.command)}"
+        case Result() | ClientReply():
+            return _answer_in_words(value)
     return format_command(value) if isinstance(value, Command) else type(value).__name__
+
+
+def _answer_in_words(answer: Result | ClientReply) -> str:
+    if not answer.ok and answer.reason:
+        return f"refusal: {in_words(answer.reason)}"
+    outcome = "success" if answer.ok else "failure"
+    return outcome if answer.value is None else f"{outcome}, with the value {answer.value}"
 
 
 def votes_in_words(voters: Sequence[ServerId]) -> str:

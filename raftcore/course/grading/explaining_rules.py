@@ -9,9 +9,14 @@ from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.path_listing import attributes_read, shown_state
 from raftcore.course.grading.recorded_calls import case_of
 from raftcore.course.grading.sentences import explaining_criterion, reason_of
-from raftcore.facts.departures import RuleDeparture, differing_effects
+from raftcore.course.grading.solution import error_origin
+from raftcore.facts.departures import RuleDeparture, differing_effects, differing_fields
+from raftcore.facts.rule_effects import TIMER, Effects
 from raftcore.user_code.comparison import Explain, ExplainingRules, Explanation
 from raftcore.user_code.rulebook import RAFT
+from raftcore.user_code.timer_check import TIMER_NOT_RESET
+from raftcore.user_code.value_text import in_words
+from raftcore.vocabulary.persistent_state import Session
 
 
 class ExerciseRules(ExplainingRules, frozen=True):
@@ -26,28 +31,49 @@ class ExerciseRules(ExplainingRules, frozen=True):
 
 
 def rules_for_mistake(
-    exercise: Exercise, wrong_call: RecordedCall, wrong_effect: str
+    exercise: Exercise, wrong_call: RecordedCall, wrong_actual: Effects, wrong_effect: str
 ) -> ExplainingRules:
     """Raft's own rules, as a reference that reports only the mistake of this call.
 
-    That is the same wrong effect in the same case of the rule. The effect "raised" is an error.
+    That is the same error, or the same wrong effect in the same case of the rule.
     """
     wrong_case = case_of(exercise, wrong_call)
+    wrong_departure = wrong_call.departure(wrong_actual)
+
+    def is_same_mistake(case: Criterion | None, departure: RuleDeparture) -> bool:
+        if "raised" in departure.expected:
+            return False
+        error = departure.actual.get("raised")
+        if error and error.finding == TIMER_NOT_RESET:  # only in a cluster is that an error
+            return wrong_effect == TIMER
+        if error or "raised" in wrong_actual:
+            is_same_error = error_origin(departure.actual) == error_origin(wrong_actual)
+            return bool(error) and "raised" in wrong_actual and is_same_error
+        effects = differing_effects(departure.expected, departure.actual)
+        if case != wrong_case or wrong_effect not in effects:
+            return False
+        return wrong_effect != "returned" or _flaws(departure) == _flaws(wrong_departure)
 
     class OneMistake(ExplainingRules, frozen=True):
         def explainer(self, name: str, arguments: tuple[Any, ...]) -> Explain:
             call = _Call(exercise, arguments)
 
             def explain(departure: RuleDeparture) -> Explanation | None:
-                _, expected, actual = departure
-                effects = ["raised"] if "raised" in actual else differing_effects(expected, actual)
-                if call.case != wrong_case or wrong_effect not in effects:
+                if not is_same_mistake(call.case, departure):
                     return None
-                return call.explain(departure, wrong_effect)
+                # An effect that exists only in another role has no value to show.
+                effect = wrong_effect if wrong_effect in departure.actual else ""
+                return call.explain(departure, effect)._replace(effect=effect)
 
             return explain
 
     return OneMistake()
+
+
+def _flaws(departure: RuleDeparture) -> tuple[type, list[str]]:
+    """The type of a wrong answer, and its wrong fields."""
+    answer = departure.actual["returned"]
+    return type(answer), differing_fields(departure.expected["returned"], answer)
 
 
 @cache
@@ -69,6 +95,11 @@ class _Call:
         if isinstance(me, NodeState):
             fields = shown_state(me, _attributes_of(exercise.rule))
             self._state = tuple((f"me.{name}", text) for name, text in fields.items())
+        elif isinstance(me, Session):
+            names = ("sequence_num", "ok", "value")
+            self._state = tuple((f"session.{name}", in_words(getattr(me, name))) for name in names)
+        elif me is None:
+            self._state = (("session", "None"),)
         if self.case is None:
             return
         for criterion in exercise.criteria:

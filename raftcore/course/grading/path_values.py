@@ -26,6 +26,7 @@ def state_fields(me: NodeState) -> dict[str, str]:
     terms = as_short_code([entry.term for entry in entries])
     fields["log"] = f"<terms {terms}, last index {me.log.last_index}>"
     fields["configuration"] = as_short_code(me.configuration)
+    fields["incoming_snapshot"] = as_short_code(me.incoming_snapshot)
     for name in PROGRESS_FIELDS:
         indexes = {peer: getattr(progress, name) for peer, progress in me.progress.items()}
         fields[name] = as_short_code(indexes)

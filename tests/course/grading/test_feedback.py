@@ -97,7 +97,7 @@ def test_the_run_passes_over_another_mistake_with_the_same_effect() -> None:
     mistakes = Comparison(exercise, solution).first_wrong_calls.values()
     assert len(mistakes) > 1
     for mistake, other in product(mistakes, repeat=2):
-        reference = rules_for_mistake(exercise, mistake.call, mistake.effect)
+        reference = rules_for_mistake(exercise, *mistake)
         explain = reference.explainer(exercise.rule, other.call.arguments)
         is_same_case = case_of(exercise, other.call) == case_of(exercise, mistake.call)
         if mistake is other or not is_same_case:

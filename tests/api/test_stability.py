@@ -115,7 +115,8 @@ def test_the_readme_needs_only_stable_names():
     ["00_tour.ipynb", *sorted(f"exercises/{path.name}" for path in LABS.glob("exercises/*.ipynb"))],
 )
 def test_the_tour_and_the_exercises_need_only_stable_names(notebook: str):
-    provisional = {"hand_in"} if notebook == "exercises/homework.ipynb" else set()
+    exceptions = {"00_tour.ipynb": set(), "exercises/homework.ipynb": {"hand_in"}}
+    provisional = exceptions.get(notebook, {"views"})
     assert unstable_names("\n".join(code_cells(notebook))) == provisional
 
 

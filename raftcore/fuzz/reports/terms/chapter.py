@@ -69,9 +69,10 @@ def fill(text: str) -> str:
 
 def as_html(text: str) -> str:
     """Join the lines that `fill` has broken, so that a browser breaks them where it needs to."""
-    paragraphs = re.sub(rf"\n{INDENT}(?!Now |\s)", " ", text).splitlines()
+    text = re.sub(rf"\n{INDENT}(?!Now |\s)", " ", text)
+    text = re.sub(r"(?<=\d) (?=\d)", "\N{NO-BREAK SPACE}", text)  # A log stays on one line.
     style = "white-space: pre-wrap; padding-left: 2em; text-indent: -2em; min-height: 1em"
-    return "".join(f'<div style="{style}">{escape(line)}</div>' for line in paragraphs)
+    return "".join(f'<div style="{style}">{escape(line)}</div>' for line in text.splitlines())
 
 
 def captions(chapters: Iterable[Chapter]) -> list[Passage]:

@@ -164,7 +164,7 @@ def ask_and_reveal(page: Page) -> None:
     reveal = page.locator("[data-do=reveal]:visible")
 
     def expect_answer(caption: str, answer: str, *, is_shown: bool) -> None:
-        expect(lab.locator("[data-arrived] p[data-current]")).to_contain_text(
+        expect(lab.locator(":is([data-arrived], .rl-mode-lab) p[data-current]")).to_contain_text(
             caption, timeout=LIMIT_MS
         )
         expect(reveal).to_have_text("Hide" if is_shown else "Reveal")
@@ -212,6 +212,10 @@ def test_an_exported_step_hides_what_will_happen_until_the_click(browser: Browse
         page = context.new_page()
         page.goto(f"{path.as_uri()}#1")
         ask_and_reveal(page)
-        button(page, "reveal").last.click()
+        page.locator(".rl-status [data-do=reveal]").click()
         expect(page.locator(".rl-track > svg > g")).to_be_hidden()
         expect(page.locator(".rl-timeline-track")).to_be_hidden()
+
+
+def test_a_step_in_a_notebook_hides_what_will_happen_until_the_click(notebook: Page):
+    ask_and_reveal(opened(notebook, f"{QUESTION}story"))

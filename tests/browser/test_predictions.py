@@ -66,6 +66,10 @@ def test_a_student_predicts_learns_why_and_watches(notebook: Page):
 
     question.get_by_role("button", name="Show it").click()
     story = notebook.locator(".rl-predict > [data-story=story]")
+    caption = story.locator(".rl-caption .rl-texts")
+    expect(caption).to_contain_text("becomes a candidate", timeout=LIMIT_MS)
+    expect(caption).to_have_css("opacity", "1")
+    expect(story.get_by_role("button", name="Next")).to_have_attribute("aria-disabled", "false")
     expect(story.locator(".rl-caption[data-arrived]")).to_contain_text("wins", timeout=LIMIT_MS)
     expect(story.locator(".rl-log [data-log=S2]")).to_be_visible()
     expect(story).to_be_in_viewport(ratio=0.98, timeout=LIMIT_MS)

@@ -39,15 +39,20 @@ def test_the_fate_of_a_killed_servers_entry_blames_no_power_failure():
     assert "power" not in text
 
 
+def test_the_question_tells_synced_from_committed_and_written():
+    leader = cluster_of(LAB, 2).view.servers["S2"]
+    assert (leader.commit_index, leader.synced_index, leader.log.last_index) == (2, 3, 4)
+
+
 def test_the_third_slow_disk_delays_the_client(capsys):
-    cluster_of(LAB, 2)
+    cluster_of(LAB, 3)
     waits = [int(line.split()[-2]) for line in capsys.readouterr().out.splitlines()]
     assert len(set(waits[:3])) == 1
     assert min(waits[3:]) > waits[0] + 90
 
 
 def test_the_leaders_slow_disk_alone_delays_the_client(capsys):
-    run_cell(experiment(LAB, 2).replace("sorted(followers)", "[cluster.leader]"))
+    run_cell(experiment(LAB, 3).replace("sorted(followers)", "[cluster.leader]"))
     waits = [int(line.split()[-2]) for line in capsys.readouterr().out.splitlines()]
     assert waits[1] > waits[0] + 90
 
@@ -59,7 +64,7 @@ def test_no_output_wraps_beside_the_docked_lab(number: int, capsys):
 
 
 def test_only_the_value_without_an_answer_is_lost_and_sent_again():
-    student = Student(experiment(LAB, 3))
+    student = Student(experiment(LAB, 4))
     assert list(student.logs.values()) == ["1 1"] * 3
     assert list(student.view.pending) == ["C1"]
     student.play_until(lambda: student.values("x") == ["1"] * 3)
@@ -69,7 +74,7 @@ def test_only_the_value_without_an_answer_is_lost_and_sent_again():
 
 
 def test_the_records_of_the_file_begin_where_the_lab_says():
-    content = cluster_of(LAB, 4).files("S1")["wal.1"]
+    content = cluster_of(LAB, 5).files("S1")["wal.1"]
     begins = [
         offset
         for offset in range(len(content))
@@ -85,7 +90,7 @@ def test_the_records_of_the_file_begin_where_the_lab_says():
 
 
 def test_a_torn_record_is_dropped_and_a_damaged_one_is_not(capsys):
-    torn, damaged = cluster_of(LAB, 5), cluster_of(LAB, 6)
+    torn, damaged = cluster_of(LAB, 6), cluster_of(LAB, 7)
     assert "184 of 1,500 letters are left\nS1 runs: True\nentries: 2\n" in capsys.readouterr().out
     assert torn.view.servers["S1"].alive
     assert "checksum" in damaged.view.servers["S1"].halted
@@ -103,7 +108,7 @@ def elect_s1_and_restart_its_voter(student: Student) -> None:
 
 @on_any_machine
 def test_the_lab_stops_with_two_leaders_of_one_term_if_a_disk_forgets(slice_ms: float):
-    student = Student(experiment(LAB, 7), slice_ms)
+    student = Student(experiment(LAB, 8), slice_ms)
     elect_s1_and_restart_its_voter(student)
     student.play_to_stop()
     assert student.sentence == Mentions("Monotonic Term … S3 … term 0")
@@ -119,7 +124,7 @@ def test_the_lab_stops_with_two_leaders_of_one_term_if_a_disk_forgets(slice_ms: 
 
 
 def test_a_sound_disk_prevents_the_second_leader():
-    student = Student(experiment(LAB, 7).replace("loses_writes=True", "loses_writes=False"))
+    student = Student(experiment(LAB, 8).replace("loses_writes=True", "loses_writes=False"))
     elect_s1_and_restart_its_voter(student)
     student.click("TimeOut", server="S2")
     student.play_for(100)
@@ -127,7 +132,7 @@ def test_a_sound_disk_prevents_the_second_leader():
 
 
 def test_a_running_leader_gives_a_wiped_server_the_write_back():
-    student = Student(experiment(LAB, 8))
+    student = Student(experiment(LAB, 9))
     assert student.leaders == {"S1": 1}
     student.click("Restart", server="S2")
     assert student.sentence == Mentions(
@@ -140,7 +145,7 @@ def test_a_running_leader_gives_a_wiped_server_the_write_back():
 
 @on_any_machine
 def test_a_wipe_loses_the_write_without_the_leader(slice_ms: float):
-    student = Student(experiment(LAB, 8), slice_ms)
+    student = Student(experiment(LAB, 9), slice_ms)
     student.click("Crash", server="S1")
     student.click("Restart", server="S2")
     student.click("Restart", server="S3")
@@ -152,7 +157,7 @@ def test_a_wipe_loses_the_write_without_the_leader(slice_ms: float):
 
 
 def test_replacing_a_wiped_member_is_safe():
-    cluster = cluster_of(LAB, 9)
+    cluster = cluster_of(LAB, 10)
     assert cluster.view.configuration.voters == ("S1", "S3", "S4")
     assert not cluster.violations
 

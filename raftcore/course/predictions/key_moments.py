@@ -36,11 +36,13 @@ class KeyMoment(Struct, frozen=True):
 
     Attributes:
         shows_stores: Whether the servers' stores are shown, instead of their logs.
+        hides_fates: Whether the labels such as "safe" are hidden, since they would mislead.
     """
 
     at_ms: float
     caption: str
     shows_stores: bool = False
+    hides_fates: bool = False
 
 
 def at_start(caption: str, *, shows_stores: bool = False) -> list[KeyMoment]:

@@ -123,6 +123,7 @@ def test_an_entry_that_can_be_lost_is_shown_being_replaced() -> None:
     log_after = run.trace.view_at(step.at_ms).servers[step.servers[0]].log
     assert step.entry == 2
     assert log_before.term_at(2) != log_after.term_at(2)
+    assert all(step.hide_fates for step in story.steps[-2:]), "the entry that replaced it is safe"
 
 
 @pytest.mark.parametrize("text", [text for text in QUESTIONS if "this mistake" in text])

@@ -25,7 +25,10 @@ def continuation_story(prediction: Prediction) -> tuple[Cluster, StoryProgress]:
     unit = answer.unit if isinstance(answer, Number) and answer.right != 1 else ""
     solution = f"{answer.solution} {unit}".strip()
     start = Step(start_ms, question, show=steps[0].show)
-    end = Step(steps[-1].at_ms, f"{question} Answer: {solution}.", show=steps[-1].show)
+    last = steps[-1]
+    end = Step(
+        last.at_ms, f"{question} Answer: {solution}.", show=last.show, hide_fates=last.hide_fates
+    )
     return run, StoryProgress(
         "How the run continues", (start, *steps, end), index=1, max_playback_ms=MAX_PLAYBACK_MS
     )
@@ -41,4 +44,5 @@ def _step_at(moment: KeyMoment, run: Cluster) -> Step:
         show=("ring", "stores" if moment.shows_stores else "logs"),
         servers=[name for name in servers if re.search(rf"\b{name}\b", moment.caption)],
         entry=int(entry[1]) if entry else None,
+        hide_fates=moment.hides_fates,
     )

@@ -15,7 +15,8 @@ from raftcore.vocabulary.events import MessageSent, VoteGranted
 from widgets.play.branch import Branch
 from widgets.views.log.commit_band import commit_band
 from widgets.views.narration.sentences import narrate
-from widgets.views.ring.servers import membership_state
+from widgets.views.ring.servers import membership_state, server_state
+from widgets.views.ring.state import ServerState
 
 
 class Stop(NamedTuple):
@@ -44,6 +45,10 @@ def next_stops(cluster: Cluster, span_ms: float) -> list[Stop]:
 
 def sentences_with(words: str, stops: list[Stop]) -> list[str]:
     return [stop.sentence for stop in stops if words in stop.sentence]
+
+
+def draw_server(view: ClusterView, name: str) -> ServerState:
+    return server_state(view, view.servers[name], view.configuration, 0, False)
 
 
 def settled(size: int, seed: int, config=PRODUCTION) -> Cluster:
@@ -124,6 +129,9 @@ def test_both_rows_are_shown_when_two_majorities_commit_the_joint_entry(seed, sy
     rows = membership_state(stop.view)["groups"]
     assert [(row["name"], row["is_met"]) for row in rows] == [("old", True), ("new", True)]
     assert all(row["tally"].partition(" confirmed")[0] in stop.sentence for row in rows)
+    for name in followers[2:]:
+        assert draw_server(stop.view, name)["excluded_by"] == cluster.leader
+    assert not draw_server(stop.view, followers[0])["excluded_by"]
     assert not membership_state(stops[-1].view)["groups"]
 
 

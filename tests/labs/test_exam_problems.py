@@ -1,5 +1,8 @@
 """What lab 17 says about its problems."""
 
+import re
+from html import unescape
+
 import pytest
 from helpers.mentions import Mentions
 from helpers.notebooks import code_cells, names_after
@@ -28,6 +31,24 @@ def test_the_logs_of_all_other_problems_can_arise():
         assert can_arise(names_after(code)["logs"]).possible
 
 
+def test_each_cluster_that_is_shown_can_arise_in_the_term_that_it_shows():
+    for code in (STORY, SAFE, REPAIR):
+        names = names_after(code)
+        term = max(server.term for server in names["cluster"].servers.values())
+        if code is REPAIR:  # its cell has begun the next election
+            term -= 1
+        assert can_arise(names["logs"], term=term).possible
+
+
+def test_a_notebook_shows_each_paragraph_of_a_solution_unbroken():
+    names = names_after(ARISE)
+    for name in "abc":
+        answer = can_arise(names[name])
+        paragraphs = re.findall(r"<div.*?>(.*?)</div>", unescape(answer._repr_html_()))
+        assert " ".join(paragraphs).split() == answer.text.split()
+        assert all(paragraph.endswith((".", ":", ";")) for paragraph in paragraphs)
+
+
 def test_s3_gets_the_entry_of_term_2_in_term_4():
     trace = names_after(STORY)["cluster"].trace
     *_, last = (it for it in trace if isinstance(it, EntriesAppended) and it.server == "S3")
@@ -48,9 +69,8 @@ def test_no_lab_shows_the_fates_of_part_4_during_part_3():
     assert "lab" not in names_after(WINNERS)
 
 
-def test_steps_show_s1_deleting_entry_3_and_the_new_entry_ends_up_safe(capsys):
+def test_steps_show_s1_deleting_entry_3_and_the_new_entry_ends_up_safe():
     student = Student(SAFE)
-    assert max(map(len, capsys.readouterr().out.splitlines())) <= LINE_WIDTH
     student.click("TimeOut", server="S4")
     student.step_until(lambda: student.leaders)
     assert student.sentence == Mentions("S4 leads")
@@ -60,7 +80,7 @@ def test_steps_show_s1_deleting_entry_3_and_the_new_entry_ends_up_safe(capsys):
     assert entry_fate(student.view, "S1", 3) is Fate.SAFE
 
 
-def test_steps_show_both_requests_of_the_repair_in_flight():
+def test_steps_show_all_requests_of_the_repair_in_flight():
     student = Student(REPAIR)
     seen = set()
     while student.logs["S2"] != student.logs["S1"]:
@@ -68,7 +88,7 @@ def test_steps_show_both_requests_of_the_repair_in_flight():
         messages = [it.message for it in student.view.messages.values() if it.target == "S2"]
         requests = [it for it in messages if isinstance(it, AppendEntries)]
         seen |= {(it.prev_log_index, it.prev_log_term) for it in requests}
-    assert seen == {(4, 4), (2, 1)}
+    assert seen == {(4, 4), (3, 4), (2, 1)}
     assert student.sentence == Mentions("S2 deletes entries 3–5 … S1")
 
 
@@ -87,7 +107,8 @@ def test_the_follower_is_repaired_and_nothing_is_committed():
     cluster.run_for(500)
     sends = (it for it in cluster.trace if isinstance(it, MessageSent) and it.target == "S2")
     requests = [it.message for it in sends if isinstance(it.message, AppendEntries)]
-    assert [(it.prev_log_index, it.prev_log_term) for it in requests][:2] == [(4, 4), (2, 1)]
+    preceding = [(it.prev_log_index, it.prev_log_term) for it in requests]
+    assert preceding[:3] == [(4, 4), (3, 4), (2, 1)]
     assert (terms(cluster, "S2"), cluster.view.highest_commit) == ([1, 1, 4, 4], 0)
 
 

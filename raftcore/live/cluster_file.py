@@ -29,6 +29,7 @@ from raftcore.vocabulary.config import PRODUCTION, Config, check_config
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
 from raftcore.vocabulary.events import Crashed, Halted
 from raftcore.vocabulary.file_sizes import check_file_size
+from raftcore.vocabulary.migrations.tasks import config_as_saved
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.scenario import SMALL_CLUSTER, Scenario
@@ -384,8 +385,9 @@ def open_or_create(
             f"{path} holds a cluster that began with {data.cluster.voters} voters; use "
             "change_membership"
         )
-    requested_config = adjust_config(config or data.cluster.config)
-    if with_real_links(requested_config) != with_real_links(data.cluster.config):
+    saved_config = data.cluster.config
+    requested_config = config_as_saved(adjust_config(config or saved_config), saved_config)
+    if with_real_links(requested_config) != with_real_links(saved_config):
         raise ConfigError(
             f"{path} holds a cluster with a different configuration; stop all servers before you "
             f"change it in {path / FILE_NAME}"

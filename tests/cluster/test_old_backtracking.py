@@ -6,14 +6,16 @@ Never regenerate these files. In each run, a leader skips five conflicting entri
 from pathlib import Path
 
 import pytest
+from helpers.needs import needs_posix
 from helpers.teachers_tasks import LOGS, NO_LEADER, REFUSALS, after_repair, before_repair
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, Cluster, Config, Recording, Scenario, by_hand, diff
+from raftcore import FIGURE_2, Cluster, Config, ConfigError, Recording, Scenario, by_hand, diff
 from raftcore.course import EXERCISES, QUESTIONS, cluster_with_leader, score
 from raftcore.course.challenges import verify
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.saved_answers import load_answers
+from raftcore.live.cluster_file import create_cluster, open_or_create
 
 HERE = Path(__file__).parent
 every_release = pytest.mark.parametrize(
@@ -83,3 +85,13 @@ def test_an_exercise_keeps_its_runs_also_on_figure_2():
     for exercise in EXERCISES.values():
         assert exercise.config.fast_backtracking
         assert replace(exercise, config=FIGURE_2).config.fast_backtracking
+
+
+@needs_posix("live servers")
+def test_the_same_program_opens_its_live_cluster_again(tmp_path: Path):
+    data = tmp_path / "data"
+    saved_config = FIGURE_2.replace(fast_backtracking=True)  # what a file without the setting means
+    create_cluster(data, 3, saved_config)
+    assert open_or_create(data, 3, FIGURE_2, None, None).cluster.config.fast_backtracking
+    with pytest.raises(ConfigError, match="a different configuration"):
+        open_or_create(data, 3, FIGURE_2.replace(fast_backtracking=False), None, None)

@@ -147,9 +147,8 @@ def test_the_steps_show_how_an_old_leader_is_refused_and_steps_down():
 
 def test_the_first_two_challenges_use_no_extension():
     assert [CHALLENGES[name].start(1).config for name in ("Two leaders", "Three split votes")] == [
-        FIGURE_2,
-        FIGURE_2,
-    ]
+        FIGURE_2.replace(fast_backtracking=True)
+    ] * 2
 
 
 @on_any_machine

@@ -92,7 +92,7 @@ def test_pandas_reads_columns_with_missing_values_with_their_types(tmp_path):
 def test_a_file_has_the_versions_that_wrote_it(tmp_path):
     run_of(5).recording.save(tmp_path / "run.parquet")
     said = json.loads(pq.read_metadata(tmp_path / "run.parquet").metadata[b"raftlab"])
-    assert (said["format"], said["version"]) == ("raftlab recording", 11)
+    assert (said["format"], said["version"]) == ("raftlab recording", 12)
     assert set(said["made_with"]) == {"raft-lab", "python", "pyarrow"}
 
 

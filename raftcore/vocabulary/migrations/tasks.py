@@ -54,8 +54,11 @@ def config_for_new_cluster(config: Config) -> Config:
     return config_of_1_x(config) if _IS_IN_TASK.get() else config
 
 
+def config_as_saved(config: Config, saved_config: Config) -> Config:
+    """The config to compare with a saved one, which the same code may have made in 1.x."""
+    return config_of_1_x(config) if saved_config.fast_backtracking else config
+
+
 def as_saved(scenario: Scenario, saved_scenario: Scenario) -> Scenario:
-    """The scenario to compare with a saved one, if its cluster was made outside a task's code."""
-    if saved_scenario.config.fast_backtracking:
-        return replace(scenario, config=config_of_1_x(scenario.config))
-    return scenario
+    """The scenario to compare with a saved one; see `config_as_saved`."""
+    return replace(scenario, config=config_as_saved(scenario.config, saved_scenario.config))

@@ -81,8 +81,8 @@ def stays_until_next(narration: Narration, view: ClusterView) -> bool:
 def narration_span_ms(view: ClusterView) -> float:
     """How long a sentence may hide the status.
 
-    With rival leaders or without a quorum, the status matters more, so this is 0. A leader of `by_hand`
-    does nothing until the user acts again, so the sentence waits for that.
+    With rival leaders or without a quorum, the status matters more, so this is 0. A leader of
+    `by_hand` does nothing until the user acts again, so the sentence waits for that.
     """
     if len(view.leaders) > 1 or why_no_quorum(view):
         return 0.0

@@ -57,7 +57,7 @@ def test_the_leaders_slow_disk_alone_delays_the_client(capsys):
     assert waits[1] > waits[0] + 90
 
 
-@pytest.mark.parametrize("number", [2, 4, 5, 6])
+@pytest.mark.parametrize("number", [3, 5, 6, 7])
 def test_no_output_wraps_beside_the_docked_lab(number: int, capsys):
     cluster_of(LAB, number)
     assert max(map(len, capsys.readouterr().out.splitlines())) <= COLUMNS

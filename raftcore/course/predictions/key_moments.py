@@ -83,7 +83,7 @@ def win_moment(run: Cluster, remark: str = "") -> list[KeyMoment]:
     if not wins:
         return []
     winner, term = wins[0].server, wins[0].term
-    votes = run.trace.select((VoteCounted,), 0, run.trace.position_at(wins[0].at_ms))
+    votes = run.trace[: run.trace.position_at(wins[0].at_ms)]
     voters = {winner} | {
         vote.voter
         for vote in votes

@@ -92,3 +92,5 @@ def test_the_timing_is_in_reach_and_says_why_it_stops(notebook: Page):
     expect(lab.locator(".rl-refusal")).to_contain_text("longer than the heartbeat")
     expect(timeout).to_have_value("51", timeout=LIMIT_MS)
     expect(lab.locator(".rl-challenge")).to_contain_text("Actions used: 1", timeout=LIMIT_MS)
+    lab.locator(".rl-command .rl-field input").press("Enter")
+    expect(lab.locator(".rl-refusal")).to_have_text(NOT_ALLOWED)

@@ -221,7 +221,7 @@ def interrupted_snapshot(me: Student) -> None:
     start = len(me.cluster.trace)
     me.on("Restart", me.other)
     me.step(lambda: any(isinstance(event, AppendRefused) for event in me.cluster.trace[start:]))
-    me.step(partial(me.reads, "has a piece"))
+    me.step(partial(me.reads, "has received a piece"))
     me.on("Crash", me.other)
     me.on("Restart", me.other)
 

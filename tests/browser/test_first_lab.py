@@ -44,7 +44,7 @@ def test_a_wrong_answer_a_hint_a_solved_challenge_and_a_crash(
     play(notebook)
     assert leader(notebook) == "S2"
 
-    run_cell(notebook, 'Challenge("Two leaders")')
+    run_cell(notebook, 'Challenge("Two leaders"')
     button(notebook, "goal").click(timeout=LIMIT_MS)
     notebook.get_by_role("button", name="Hint").click(timeout=LIMIT_MS)
     expect(notebook.get_by_role("list", name="Hints")).to_contain_text(

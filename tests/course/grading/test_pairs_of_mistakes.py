@@ -4,20 +4,25 @@ import re
 from collections.abc import Iterator
 from importlib import import_module
 from itertools import combinations
+from pathlib import Path
 from random import Random
 
 import pytest
 from helpers.samples import ALL_CASES
+from solutions.exercises import answer_install_snapshot as snapshot_texts
 from solutions.exercises import changed, compiled
 
 from raftcore import Rules
 from raftcore.checks.violation import RuleDifference, RuleFailure
 from raftcore.course.grading import EXERCISES, Report, grade
 from raftcore.course.grading.exercise import Criterion
-from raftcore.course.grading.grade import Comparison, JudgedCall
+from raftcore.course.grading.grade import OTHER_CALL, Comparison, JudgedCall
 from raftcore.course.grading.solution import Solution
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.runner import replay
+
+QUICK_EXERCISES = ("01", "03", "07")
+"""For the sample of the others, the search for a run takes up to 15 s."""
 
 
 def source_of(number: str, *mistakes: str) -> str:
@@ -47,11 +52,12 @@ def pairs(number: str) -> Iterator[tuple[str, str]]:
             yield first, second
 
 
-def sampled_pairs() -> Iterator[tuple[str, str, str]]:
+def sampled_pairs() -> Iterator[object]:
     for number in EXERCISES:
         all_pairs = list(pairs(number))
         for pair in all_pairs if ALL_CASES else Random(176).sample(all_pairs, 1):
-            yield number, *pair
+            is_quick = number in QUICK_EXERCISES and not ALL_CASES
+            yield pytest.param(number, *pair, marks=() if is_quick else pytest.mark.slow)
 
 
 def gist(text: str) -> str:
@@ -96,9 +102,36 @@ def wrong_calls(comparison: Comparison) -> Iterator[tuple[Criterion, JudgedCall]
 
 
 @pytest.mark.parametrize("number, first, second", list(sampled_pairs()))
-def test_the_run_shows_the_mistake_of_the_report(number: str, first: str, second: str) -> None:
+def test_the_run_shows_the_mistake_of_the_report_or_says_that_it_does_not(
+    number: str, first: str, second: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     report = grade(**{EXERCISES[number].rule: function_of(number, first, second)})
     run = report.counterexample
     assert run
     assert run.scenario.size >= 3
-    assert is_about_the_same(number, (first, second), report, run), f"{report}\n{run.violation}"
+    if not is_about_the_same(number, (first, second), report, run):
+        # Some recorded calls are derived from others, and occur in no run.
+        report.to_html(tmp_path / "run.html")
+        assert OTHER_CALL in capsys.readouterr().out, f"{report}\n{run.violation}"
+
+
+OLD_VOTES = ("me.votes = {me.id}", "me.votes.add(me.id)")
+HIDDEN_MISTAKES = {
+    "the timer ends every run": (
+        "02",
+        (*OLD_VOTES, "    me.reset_election_timer()\n", "", "if voter != me.id", "if True"),
+    ),
+    "nobody is asked, so no vote can be kept": ("02", (*OLD_VOTES, "voter != me.id", "False")),
+    "an old snapshot must arrive late": ("09", snapshot_texts.WRONG["installs old snapshots"]),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", HIDDEN_MISTAKES)
+def test_a_mistake_that_ordinary_runs_hide_is_shown_or_not_put_first(name: str) -> None:
+    number, change = HIDDEN_MISTAKES[name]
+    rule = EXERCISES[number].rule
+    source = changed(import_module(f"solutions.exercises.{rule}").SOURCE, change)
+    report = grade(**{rule: compiled("hidden.py", source, rule)})
+    assert report.counterexample
+    assert gist(report.counterexample.violation.sentence) == gist(report.first_difference)

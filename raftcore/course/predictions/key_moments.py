@@ -36,11 +36,13 @@ class KeyMoment(Struct, frozen=True):
 
     Attributes:
         shows_stores: Whether the servers' stores are shown, instead of their logs.
+        hides_fates: Whether the labels such as "safe" are hidden, since they would mislead.
     """
 
     at_ms: float
     caption: str
     shows_stores: bool = False
+    hides_fates: bool = False
 
 
 def at_start(caption: str, *, shows_stores: bool = False) -> list[KeyMoment]:
@@ -81,7 +83,7 @@ def win_moment(run: Cluster, remark: str = "") -> list[KeyMoment]:
     if not wins:
         return []
     winner, term = wins[0].server, wins[0].term
-    votes = run.trace.select((VoteCounted,), 0, run.trace.position_at(wins[0].at_ms))
+    votes = run.trace[: run.trace.position_at(wins[0].at_ms)]
     voters = {winner} | {
         vote.voter
         for vote in votes

@@ -304,6 +304,9 @@ class ProgramProcess:
     def describe(self, value: Input | AnyOutput) -> str:
         return to_json(value).decode()
 
+    def input_name(self, _node_input: Input, /) -> str:
+        return ""
+
     def close(self) -> None:
         """Kill the process, and those that it has started."""
         if self._end.alive:

@@ -3,7 +3,6 @@
 from collections.abc import Callable
 
 from raftcore._support.console import Capture
-from raftcore.nodes import protocol
 from raftcore.nodes.errors import checked_output
 from raftcore.nodes.node import Node, new_node, step_node
 from raftcore.nodes.protocol import AnyOutput, Input
@@ -48,19 +47,10 @@ class PythonNode:
 
     @staticmethod
     def describe(value: Input | AnyOutput) -> str:
-        """Format an input as a method call."""
-        match value:
-            case protocol.OnStart():
-                return f"on_start({value.saved!r})"
-            case protocol.OnMessage():
-                return f"on_message({value.source!r}, {value.message!r})"
-            case protocol.OnTimer():
-                return f"on_timer({value.name!r})"
-            case protocol.OnCommand():
-                return f"on_command({value.command!r})"
-            case protocol.OnSnapshot():
-                return f"on_snapshot({value.snapshot!r})"
         return safe_repr(value, limit=1 << 20)
+
+    def input_name(self, _node_input: Input, /) -> str:
+        return ""
 
     def close(self) -> None:
         self._node = None

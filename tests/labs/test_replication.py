@@ -57,6 +57,9 @@ def test_the_steps_show_the_answer_between_the_commit_and_the_followers():
     assert sentences == [
         Mentions("S1 … C1 … ask S2"),
         Mentions("S2 appends … entry 2"),
+        Mentions("S2 has stored entry 2, and sends it … needs 2 more confirmations"),
+        Mentions("has stored entry 2, and tells S2"),
+        Mentions("confirmation of entry 2 reaches S2 … needs 1 more confirmation"),
         Mentions("3 of 5 … confirmed entry 2 … S2 commits"),
         Mentions("C1 is told … SET x 1"),
         Mentions("learns from S2 … entry 2 is committed"),
@@ -106,22 +109,29 @@ def test_the_steps_show_both_refusals_and_how_next_goes_back():
     student = Student(experiment(LAB, 3))
     next_indexes = []
 
-    def has_committed() -> bool:
-        leader = student.view.servers["S1"]
-        if student.leaders:
-            next_indexes.append(leader.progress["S3"].next_index)
-        return leader.commit_index == 5
+    def has_deleted() -> bool:
+        next_indexes.append(student.view.servers["S1"].progress["S3"].next_index)
+        return student.logs["S3"] != "1 1 1 1"
 
-    sentences = student.step_until(has_committed)
+    student.step_until(lambda: student.leaders)
+    sentences = student.step_until(has_deleted)
     assert Mentions("S3 refuses … index 4 … different term") in sentences
     assert Mentions("S2 refuses … lacks … index 4") in sentences
-    assert Mentions("S3 deletes entries 3–4") in sentences
-    assert sentences[-1] == Mentions("confirmed entry 5 … S1 commits")
-    assert list(dict.fromkeys(next_indexes)) == [5, 3]
+    assert Mentions("S3's refusal reaches S1, which goes back to entry 4") in sentences
+    assert Mentions("S3's refusal reaches S1, which goes back to entry 3") in sentences
+    assert sentences[-1] == Mentions("S3 deletes entries 3–4")
+    student.step_until(lambda: student.view.servers["S1"].commit_index == 5)
+    assert student.sentence == Mentions("confirmed entry 5 … S1 commits")
+    assert list(dict.fromkeys(next_indexes)) == [5, 4, 3]
+
+
+def test_fast_backtracking_saves_a_step(capsys):
+    cluster_of(LAB, 4)
+    assert capsys.readouterr().out.splitlines() == ["one by one: 5 4 3 6", "fast: 5 3 6"]
 
 
 def test_a_leader_without_the_uncommitted_entry_replaces_it():
-    student = Student(experiment(LAB, 4))
+    student = Student(experiment(LAB, 5))
     sentences = student.step_until(lambda: student.logs["S1"] != "1 1")
     assert Mentions("S1 refuses … vote for S5") in sentences
     assert sentences[-1] == Mentions("S1 deletes entry 2")
@@ -130,7 +140,7 @@ def test_a_leader_without_the_uncommitted_entry_replaces_it():
 
 
 def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
-    student = Student(experiment(LAB, 4))
+    student = Student(experiment(LAB, 5))
     student.click("TimeOut", server="S1")
     student.step_until(lambda: student.logs["S5"] != "1")
     assert student.sentence == Mentions("S5 … entries 2–3 … S1")
@@ -147,7 +157,7 @@ def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
 
 @on_any_machine
 def test_a_leader_that_waits_for_nobody_breaks_its_promise(slice_ms: float):
-    student = Student(experiment(LAB, 5), slice_ms)
+    student = Student(experiment(LAB, 6), slice_ms)
     assert not student.notice, "the lab would stop before anything has happened"
     student.play_to_stop()
     assert student.sentence == Mentions("S2 committed index 2 … voters … only S2")

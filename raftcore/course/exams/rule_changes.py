@@ -26,7 +26,7 @@ from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
 from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.reports.counterexample import Counterexample
-from raftcore.fuzz.reports.terms.chapter import captions, describe_logs, fill
+from raftcore.fuzz.reports.terms.chapter import as_html, captions, describe_logs, fill
 from raftcore.fuzz.reports.terms.facts import Note
 from raftcore.fuzz.reports.terms.teller import tell_terms
 from raftcore.fuzz.reports.terms.wording import describe_answer
@@ -41,7 +41,12 @@ from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.wording import join_with_and
 
 TEXTBOOK = FIGURE_2.replace(
-    no_op=False, reads="log", delay_ms=10, client_retry_ms=500, client_limit_ms=400
+    no_op=False,
+    reads="log",
+    delay_ms=10,
+    client_retry_ms=500,
+    client_limit_ms=400,
+    fast_backtracking=True,
 )
 """Logs hold only commands, as in the paper's figures. A client gives up before it would retry."""
 
@@ -103,6 +108,9 @@ class Consequence:
 
     def __repr__(self) -> str:
         return self.text
+
+    def _repr_html_(self) -> str:
+        return as_html(self.text)
 
 
 @public_function

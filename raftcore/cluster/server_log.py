@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Any, Self, SupportsIndex, overload
 
 from raftcore._support.reprs import MAX_REPR_LENGTH, short_repr, summary
 from raftcore._support.small_tables import html_table, text_table
-from raftcore.checks.format import shorten
 from raftcore.statemachine.display_text import whole_command_text
 from raftcore.statemachine.entry_fields import entry_fields
+from raftcore.statemachine.sentence_text import shorten
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.basic_types import ClientId, Index, Term
 from raftcore.vocabulary.commands import StoreCommand

@@ -10,10 +10,10 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple, TypeAlias
 
 from raftcore.checks.entry_tree import is_same_entry
-from raftcore.checks.format import contrast_entries
 from raftcore.modelcheck.server_harness import Output
 from raftcore.modelcheck.state import Packet
 from raftcore.modelcheck.transitions import ModelServerState, Transition
+from raftcore.statemachine.sentence_text import contrast_entries
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.events import Committed, LogTruncated, RoleChanged
 from raftcore.vocabulary.membership import Configuration

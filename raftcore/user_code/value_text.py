@@ -13,11 +13,11 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import fields
 
-from raftcore.checks.format import describe_entry
 from raftcore.consensus.base_state import SnapshotTransfer
 from raftcore.consensus.leader_state import PendingRead
 from raftcore.consensus.state import NodeState
 from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.sentence_text import describe_entry
 from raftcore.user_code.errors import safe_repr
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.commands import Command, Result

@@ -7,7 +7,6 @@ position. `state.reference_kv` is the reference store, with which effects and an
 
 from raftcore.checks.coverage.clients import client_command_applied
 from raftcore.checks.dispatch import on
-from raftcore.checks.format import contrast, contrast_entries, contrast_keys, describe_entry
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.state_machine import describe_effect
 from raftcore.checks.leases import is_read
@@ -15,6 +14,12 @@ from raftcore.checks.reference_kv import expected_effect
 from raftcore.checks.run_state import Request, RunState
 from raftcore.checks.violation import Violation
 from raftcore.statemachine.display_text import key_text
+from raftcore.statemachine.sentence_text import (
+    contrast,
+    contrast_entries,
+    contrast_keys,
+    describe_entry,
+)
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import (

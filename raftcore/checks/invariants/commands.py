@@ -6,12 +6,12 @@ entry at its place in a log (checks/entry_tree.py).
 
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
-from raftcore.checks.format import describe_entry
 from raftcore.checks.invariants.base import Invariant, named_entries
 from raftcore.checks.invariants.state_machine import contrast_calls
 from raftcore.checks.reference_kv import is_same_outcome
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
+from raftcore.statemachine.sentence_text import describe_entry
 from raftcore.vocabulary import events as ev
 
 CLIENT_PROGRAMS = "Client Programs"

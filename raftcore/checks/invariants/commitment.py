@@ -13,11 +13,11 @@ from raftcore.checks.coverage.log import entry_committed
 from raftcore.checks.coverage.membership import joint_decision
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import NO_POSITION, EntryNode, is_same_entry
-from raftcore.checks.format import contrast_entries, describe_entry
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.elections import elected_without_majority, missing_majority
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
+from raftcore.statemachine.sentence_text import contrast_entries, describe_entry
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
 from raftcore.vocabulary.extension_messages import InstallSnapshotReply

@@ -10,10 +10,10 @@ from raftcore.checks.coverage.log import entry_appended_by_a_leader, entry_repli
 from raftcore.checks.coverage.membership import membership_change
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import NO_POSITION, EntryNode, is_same_entry
-from raftcore.checks.format import contrast_entries
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.traced_server import TracedServer
 from raftcore.checks.violation import Violation
+from raftcore.statemachine.sentence_text import contrast_entries
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.extension_messages import (

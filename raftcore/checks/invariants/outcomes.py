@@ -6,12 +6,12 @@ some of its messages (`read_reply`).
 """
 
 from raftcore.checks.dispatch import on
-from raftcore.checks.format import describe_entry
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.elections import VoteOnce
 from raftcore.checks.invariants.state_machine import StateMachineSafety
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
+from raftcore.statemachine.sentence_text import describe_entry
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId, Term
 from raftcore.vocabulary.messages import Entry, Opaque, RequestVoteReply

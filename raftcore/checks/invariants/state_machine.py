@@ -13,11 +13,16 @@ import msgspec
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import EntryNode, is_same_entry
-from raftcore.checks.format import contrast, contrast_entries, contrast_keys, describe_value
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.reference_kv import is_same_outcome
 from raftcore.checks.violation import Violation
 from raftcore.statemachine.display_text import key_text
+from raftcore.statemachine.sentence_text import (
+    contrast,
+    contrast_entries,
+    contrast_keys,
+    describe_value,
+)
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.facts import Facts

@@ -15,12 +15,12 @@ from raftcore.checks.coverage.clients import quorum_heard, read_awaits_a_majorit
 from raftcore.checks.coverage.elections import election_started, leader_elected, timer_set
 from raftcore.checks.coverage.log import entry_committed, follower_matched, log_compacted
 from raftcore.checks.coverage.membership import membership_change
-from raftcore.checks.format import contrast_times
 from raftcore.checks.state_invariants.base import StateInvariant, StateViolation, rounding_ms
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
+from raftcore.statemachine.sentence_text import contrast_times
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, PROBE, SNAPSHOT
 from raftcore.vocabulary.wording import counted, describe_configuration, join_with_and
 

@@ -8,12 +8,12 @@ from itertools import islice
 
 from msgspec.structs import replace
 
-from raftcore.checks.format import describe_entry
 from raftcore.checks.invariants.commitment import LeaderCompleteness
 from raftcore.checks.invariants.log import LeaderAppendOnly
 from raftcore.checks.violation import Violation
 from raftcore.course.exams.harm_runs import HARMS
 from raftcore.fuzz.reports.counterexample import Counterexample
+from raftcore.statemachine.sentence_text import describe_entry
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import LEADER, Index, Term
 from raftcore.vocabulary.events import Committed, EntriesAppended, LogTruncated, RoleChanged

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from raftcore.checks.format import describe_entry
 from raftcore.cluster.client_calls import short_command
 from raftcore.consensus.state import NodeState
+from raftcore.statemachine.sentence_text import describe_entry
 from raftcore.user_code.value_text import (
     indexes_in_words,
     log_in_words,

@@ -8,10 +8,10 @@ from helpers.trace_builder import TraceBuilder, no_op, put
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Cluster, Config, Rules
-from raftcore.checks.format import contrast
 from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
 from raftcore.modelcheck import Bounds, explore
+from raftcore.statemachine.sentence_text import contrast
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Get, Set

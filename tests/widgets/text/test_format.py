@@ -5,8 +5,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore import Cluster
-from raftcore.checks.format import describe_entry
 from raftcore.statemachine.display_text import LONGEST_KEY
+from raftcore.statemachine.sentence_text import describe_entry
 from raftcore.vocabulary.commands import Call, Set
 from raftcore.vocabulary.messages import Entry
 from widgets.text.commands import command_text, entry_text

@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from html import escape
 from typing import Literal, NamedTuple
 
-from raftcore.checks.format import describe_entry
 from raftcore.facts.logs import has_entry, has_same_entry
+from raftcore.statemachine.sentence_text import describe_entry
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId

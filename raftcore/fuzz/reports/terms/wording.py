@@ -6,13 +6,13 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import assert_never
 
 from raftcore._support.natural_order import sorted_naturally
-from raftcore.checks.format import describe_entry
 from raftcore.cluster.client_calls import short_command
 from raftcore.explain.refusal import reason_phrase
 from raftcore.facts.tallies import Tally
 from raftcore.fuzz.reports.terms import facts
 from raftcore.fuzz.reports.terms.chapter import with_verb
 from raftcore.statemachine.display_text import key_text, value_text
+from raftcore.statemachine.sentence_text import describe_entry
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.basic_types import Index, ServerId

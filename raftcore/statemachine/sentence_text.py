@@ -1,4 +1,4 @@
-"""Formats entries, keys, values and times for the sentences that describe violations.
+"""Formats entries, keys, values and times for the sentences of violations, reports and stories.
 
 Shortening can make two different values look the same. The `contrast` functions shorten a pair so
 that the difference stays visible.

@@ -1,6 +1,6 @@
 """How sentences name servers, values and entries."""
 
-from raftcore.checks.format import MAX_LENGTH, describe_value
+from raftcore.statemachine.sentence_text import MAX_LENGTH, describe_value
 from raftcore.vocabulary.wording import join_with_and
 
 

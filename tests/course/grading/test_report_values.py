@@ -120,3 +120,12 @@ def test_a_long_listing_keeps_its_last_lines() -> None:
     _, path = record_path(compiled("count.py", source, "count"), lambda copy: copy(0))
     assert len(path.rows) == MAX_ROWS
     assert "return total" in path.rows[-1]
+
+
+@pytest.mark.slow
+def test_a_vote_for_the_whole_state_scores_like_another_vote_of_a_wrong_type() -> None:
+    def points(vote: str) -> float:
+        source = changed(election_texts.SOURCE, ("me.voted_for = me.id", f"me.voted_for = {vote}"))
+        return grade(start_election=compiled("values.py", source, "start_election")).points
+
+    assert points("me") == points("3") > 0

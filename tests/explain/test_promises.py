@@ -273,6 +273,7 @@ NO_PROMISES = (
     "wait until you deliver them",
     "reads must wait until a majority confirms",
     "A vote counts once it arrives",
+    "Its own copy counts only once it is on disk",
     "which no longer waits for it",
     "Only a majority can elect",
     "no leader can get a majority",

@@ -87,6 +87,36 @@ def test_the_commands_of_a_workload_are_not_followed(seed):
     assert not sentences_with("has stored", stops) + sentences_with("more confirmation", stops)
 
 
+def _load(cluster: Cluster) -> None:
+    cluster.start_workload()
+    cluster.run_for(200)
+    cluster.stop_workload()
+
+
+def _burst(cluster: Cluster) -> None:
+    for number in range(4):
+        cluster.submit("SET y 1", client=f"C{number + 2}")
+
+
+def _lost_write(cluster: Cluster) -> None:
+    cluster.isolate(cluster.leader)
+    cluster.submit("SET y 1", client="C2", through=cluster.leader)
+    cluster.run_for(1_000)
+    cluster.heal()
+
+
+@pytest.mark.parametrize("episode", [_load, _burst, _lost_write])
+@pytest.mark.parametrize("size, seed", [(3, 0), (5, 1), (7, 2)])
+def test_a_write_is_followed_again_once_the_cluster_is_quiet(episode, size, seed):
+    cluster = settled(size, seed)
+    episode(cluster)
+    cluster.run_for(1_500)
+    cluster.submit("SET x 1", client="C1", through=cluster.leader)
+    bands = [stop.band for stop in next_stops(cluster, 100) if stop.band != "committed"]
+    counts = [int(band.split()[1]) for band, _ in groupby(bands)]
+    assert counts == list(range(size // 2 + 1, 0, -1))
+
+
 @pytest.mark.parametrize("seed", range(4))
 def test_only_one_of_several_writes_is_followed(seed):
     cluster = Cluster(seed=seed, config=FIGURE_2)

@@ -10,6 +10,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.waiting import wait_until
 
 from raftcore import Cluster
 from raftcore.fuzz.runs.initial_logs import random_logs
@@ -100,6 +101,28 @@ def test_a_lab_gives_nothing_away_until_the_click(seed: int):
             revealed |= forecasts(screen(lab))
             click(lab, "CoverFates", is_covered=True)
     assert revealed
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_two_runs_side_by_side_are_hidden_and_revealed_together(
+    seed: int, monkeypatch: pytest.MonkeyPatch
+):
+    monkeypatch.setattr(player_module, "start_pacer", start_pacer)  # It makes the fork.
+    cluster, moments = diverging_run(seed)
+    with Lab(cluster, hide_fates=True) as lab:
+        playhead = lab._player.playhead
+        click(lab, "GoToTime", at_ms=moments[1])
+        click(lab, "ForkRun")
+        wait_until(lambda: playhead.is_comparing)
+        lab.playing = False
+        click(lab, "GoToTime", at_ms=moments[1])
+        for is_covered in (True, False, True):
+            click(lab, "CoverFates", is_covered=is_covered)
+            lab._player.publish()
+            for source in playhead.frame_sources:
+                views = [view for view in source.observers if isinstance(view, View)]
+                states = json.dumps([view.view_state(source._frame) for view in views])
+                assert bool(forecasts(states)) != is_covered
 
 
 def patched(old: Any, patch: Any) -> Any:

@@ -14,6 +14,8 @@ from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.question import Question
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.events import MessageDelivered
+from raftcore.vocabulary.messages import RequestVoteReply
 from widgets.course.prediction.continuation import continuation_story
 
 STUDENTS = ("ada", "bob", "1002")
@@ -104,6 +106,26 @@ def test_each_question_marks_what_decides_its_answer(text: str) -> None:
         assert bool(prediction.key_moments) == (text not in WITHOUT_A_RUN), student
         if prediction.key_moments:
             check_steps(prediction)
+
+
+@pytest.mark.parametrize("pre_vote", [False, True])
+@pytest.mark.parametrize("seed", range(8))
+def test_a_win_names_the_majority_whose_real_votes_arrived_first(seed: int, pre_vote: bool) -> None:
+    size = (3, 5, 7, 4)[seed % 4]
+    cluster = Cluster(size, seed, pre_vote=pre_vote)
+    cluster.crash(cluster.run_until_elected())
+    prediction = Prediction("How many votes does the next leader need?", cluster)
+    win = prediction.key_moments[-1]
+    [(winner, term, voters)] = re.findall(rf"(S\d+) wins term (\d+) .*? of {NAMES}", win.caption)
+    arrivals = [
+        event.source
+        for event in prediction.run.trace
+        if isinstance(event, MessageDelivered)
+        and isinstance(event.message, RequestVoteReply)
+        and (event.target, event.message.term) == (winner, int(term))
+        and event.message.vote_granted
+    ]
+    assert names(voters) == sorted([winner, *arrivals[: size // 2]])
 
 
 def captions(text: str, seed: int) -> str:

@@ -98,6 +98,16 @@ def test_a_log_that_is_loaded_wrongly_is_not_called_saved_wrongly(mistake):
     assert report.criteria[-1].points == 0
 
 
+@pytest.mark.parametrize(
+    "mistake", [*NEVER_SAVES, *SAVES_WRONGLY, *LOADS_WRONGLY, "no loaded snapshot"]
+)
+def test_a_raft_that_forgets_in_a_restart_is_told_that_this_is_unsafe(mistake):
+    """Figure 2: the term, the vote and the log must survive a restart."""
+    report = report_of(mistake)
+    safety = report.criteria[-1]
+    assert (safety.points, safety.text) == (0, report.first_difference)
+
+
 @pytest.mark.parametrize("mistake", KEEPS_COVERED_ENTRIES)
 def test_entries_that_a_snapshot_covers_are_blamed_on_the_snapshot(mistake):
     assert re.search("entries that follow (it|the snapshot)", report_of(mistake).first_difference)

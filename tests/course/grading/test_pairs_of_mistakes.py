@@ -1,6 +1,15 @@
-"""If a function has two mistakes, its report and the run of `show()` are about the same one."""
+"""If a function has two mistakes, its report and the run of `show()` are about the same one.
+
+There are about 2,500 pairs, which would take hours, so not even ALL_CASES tries them all:
+
+- One seeded pair of each exercise is graded and shown exactly as for a student.
+- With ALL_CASES, every mistake that can be combined with others is in at least one seeded pair.
+  Those are about 130. Their points and reports are the student's, but only 20 of the 400 runs look
+  for harm, and shrinking stops early, since each of those can take 20 s for a single pair.
+"""
 
 import re
+from collections import Counter
 from collections.abc import Iterator
 from importlib import import_module
 from itertools import combinations
@@ -8,12 +17,13 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from helpers.samples import ALL_CASES
+from helpers.samples import sample
 from solutions.exercises import answer_install_snapshot as snapshot_texts
 from solutions.exercises import changed, compiled
 
 from raftcore import Rules
 from raftcore.checks.violation import RuleDifference, RuleFailure
+from raftcore.course.exams import rule_changes
 from raftcore.course.grading import EXERCISES, Report, grade
 from raftcore.course.grading.exercise import Criterion
 from raftcore.course.grading.grade import OTHER_CALL, Comparison, JudgedCall
@@ -23,6 +33,9 @@ from raftcore.fuzz.runner import replay
 
 QUICK_EXERCISES = ("01", "03", "07")
 """For the sample of the others, the search for a run takes up to 15 s."""
+
+PAIRS_PER_MISTAKE = 1
+"""With ALL_CASES, each further one adds about seven minutes."""
 
 
 def source_of(number: str, *mistakes: str) -> str:
@@ -52,12 +65,26 @@ def pairs(number: str) -> Iterator[tuple[str, str]]:
             yield first, second
 
 
-def sampled_pairs() -> Iterator[object]:
+def one_pair_of_each_exercise() -> Iterator[object]:
     for number in EXERCISES:
-        all_pairs = list(pairs(number))
-        for pair in all_pairs if ALL_CASES else Random(176).sample(all_pairs, 1):
-            is_quick = number in QUICK_EXERCISES and not ALL_CASES
-            yield pytest.param(number, *pair, marks=() if is_quick else pytest.mark.slow)
+        [pair] = Random(176).sample(list(pairs(number)), 1)
+        yield pytest.param(
+            number, *pair, marks=() if number in QUICK_EXERCISES else pytest.mark.slow
+        )
+
+
+def covering_pairs() -> Iterator[tuple[str, str, str]]:
+    """Few pairs, among which each mistake occurs PAIRS_PER_MISTAKE times if it has that many."""
+    for number in EXERCISES:
+        unused_pairs = list(pairs(number))
+        Random(176).shuffle(unused_pairs)
+        counts = Counter[str]()
+        for least_gain in (2, 1):  # First come the pairs that both of their mistakes still need.
+            for pair in unused_pairs.copy():
+                if sum(counts[mistake] < PAIRS_PER_MISTAKE for mistake in pair) >= least_gain:
+                    unused_pairs.remove(pair)
+                    counts.update(pair)
+                    yield number, *pair
 
 
 def gist(text: str) -> str:
@@ -68,6 +95,10 @@ def gist(text: str) -> str:
         return " ".join(re.findall(r"^\w+ me\.\w+", text))
     if text.startswith(("sent ", "answered ")):
         return text.split()[0]
+    if text.startswith("installed a snapshot"):  # A cluster's error for an incomplete one.
+        return "left me.snapshot"
+    if struct := re.match(r"returned \w+\(", text):
+        return struct[0]
     if "timer" in text:
         return "timer"
     return re.sub(r"\d+( \d+)*", "N", text)
@@ -101,18 +132,43 @@ def wrong_calls(comparison: Comparison) -> Iterator[tuple[Criterion, JudgedCall]
         yield comparison.unsafe_call.criterion, comparison.unsafe_call.judged_call
 
 
-@pytest.mark.parametrize("number, first, second", list(sampled_pairs()))
-def test_the_run_shows_the_mistake_of_the_report_or_says_that_it_does_not(
+def check_pair(
     number: str, first: str, second: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     report = grade(**{EXERCISES[number].rule: function_of(number, first, second)})
     run = report.counterexample
-    assert run
+    if run is None:  # Some mistakes occur in no run, but one must not hide the run of the other.
+        for mistake in (first, second):
+            alone = grade(**{EXERCISES[number].rule: function_of(number, mistake)})
+            assert alone.counterexample is None, mistake
+        return
     assert run.scenario.size >= 3
     if not is_about_the_same(number, (first, second), report, run):
         # Some recorded calls are derived from others, and occur in no run.
         report.to_html(tmp_path / "run.html")
         assert OTHER_CALL in capsys.readouterr().out, f"{report}\n{run.violation}"
+
+
+@pytest.mark.parametrize("number, first, second", list(one_pair_of_each_exercise()))
+def test_the_run_shows_the_mistake_of_the_report_or_says_that_it_does_not(
+    number: str, first: str, second: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    check_pair(number, first, second, tmp_path, capsys)
+
+
+@pytest.fixture
+def _shorter_search(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rule_changes, "RUNS", rule_changes.RUNS[::20])
+    monkeypatch.setattr("raftcore.fuzz.shrinking.shrink.MAX_EVENTS", 10_000)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("_shorter_search")
+@pytest.mark.parametrize("number, first, second", sample(covering_pairs(), every=60))
+def test_each_mistake_is_told_apart_from_its_partners(
+    number: str, first: str, second: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    check_pair(number, first, second, tmp_path, capsys)
 
 
 OLD_VOTES = ("me.votes = {me.id}", "me.votes.add(me.id)")

@@ -26,7 +26,7 @@ from raftcore.checks.violation import RuleDifference, RuleFailure
 from raftcore.course.exams import rule_changes
 from raftcore.course.grading import EXERCISES, Report, grade
 from raftcore.course.grading.exercise import Criterion
-from raftcore.course.grading.grade import OTHER_CALL, Comparison, JudgedCall
+from raftcore.course.grading.grade import OTHER_CALL, OTHER_HARM, Comparison, JudgedCall
 from raftcore.course.grading.solution import Solution
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.runner import replay
@@ -144,9 +144,10 @@ def check_pair(
         return
     assert run.scenario.size >= 3
     if not is_about_the_same(number, (first, second), report, run):
-        # Some recorded calls are derived from others, and occur in no run.
+        # Some recorded calls occur in no run, and two mistakes of one call can't be run apart.
         report.to_html(tmp_path / "run.html")
-        assert OTHER_CALL in capsys.readouterr().out, f"{report}\n{run.violation}"
+        notice = capsys.readouterr().out
+        assert OTHER_CALL in notice or OTHER_HARM in notice, f"{report}\n{run.violation}"
 
 
 @pytest.mark.parametrize("number, first, second", list(one_pair_of_each_exercise()))
@@ -162,22 +163,18 @@ def _shorter_search(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raftcore.fuzz.shrinking.shrink.MAX_EVENTS", 10_000)
 
 
-KNOWN_MISMATCHES = {
+PAIRS_IN_ONE_CALL = [
     ("02", "votes for nobody", "counts all votes at once"),
     ("04", "looks only at the length", "stores nothing"),
     ("05", "confirms one entry too many", "enters the next term"),
-}
-MISMATCH = pytest.mark.xfail(reason="the run has the report's mistake, but the other does the harm")
+]
 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("_shorter_search")
 @pytest.mark.parametrize(
     "number, first, second",
-    [
-        pytest.param(*case, marks=MISMATCH if case in KNOWN_MISMATCHES else ())
-        for case in sample(covering_pairs(), every=60)
-    ],
+    list(dict.fromkeys(PAIRS_IN_ONE_CALL + sample(covering_pairs(), every=60))),
 )
 def test_each_mistake_is_told_apart_from_its_partners(
     number: str, first: str, second: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]

@@ -139,7 +139,29 @@ def test_check_begins_with_its_verdict(answers, capsys):
     answers["check"](Tutorial, fixed=1)
     assert capsys.readouterr().out.startswith("Not corrected")
     answers["check"](answers["Fix1"], fixed=1)
-    assert capsys.readouterr().out.startswith("Mistake 1 is gone")
+    assert capsys.readouterr().out.startswith("The first failure is now another mistake")
+
+
+@pytest.mark.slow
+def test_check_rejects_a_commit_index_that_is_limited_only_by_the_log(answers, capsys):
+    class Wrong(answers["Fix2"]):
+        def learn_commit(self, leader_commit, last_new):
+            if leader_commit > self.commit_index:
+                self.commit(min(leader_commit, len(self.log) - 1))
+
+    answers["check"](Wrong, fixed=3)
+    assert capsys.readouterr().out == Mentions("Not corrected … raised its commitIndex")
+
+
+@pytest.mark.slow
+def test_check_rejects_a_candidate_that_does_not_follow_its_leader(answers, capsys):
+    class Wrong(answers["Fix3"]):
+        def follow(self, leader):
+            self.leader = leader
+            self.wait()
+
+    answers["check"](Wrong, fixed=4)
+    assert capsys.readouterr().out == Mentions("Not corrected … is still a candidate")
 
 
 def test_the_second_hunt_finds_an_entry_that_only_the_leader_has():
@@ -168,14 +190,14 @@ def test_the_third_hunt_finds_a_commit_index_that_goes_back_after_a_partition(ca
 
 @pytest.mark.slow
 def test_the_fourth_hunt_finds_a_candidate_that_forgets_its_own_vote(answers):
-    found = answers["check"](answers["Fix3"])
+    found = answers["check"](answers["Fix3"], fixed=3)
     assert found.violation.property == "Vote Once"
     assert re.search(r"(S\d) forgot its vote for \1", str(found))
 
 
 @pytest.mark.slow
 def test_the_corrected_raft_passes_also_with_all_kinds_of_faults(answers):
-    assert answers["check"](answers["Fix4"]) is None
+    assert answers["check"](answers["Fix4"], fixed=4) is None
     assert hunt(node=answers["Fix4"], seeds=30, cores=1) is None
 
 

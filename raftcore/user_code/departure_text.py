@@ -244,6 +244,10 @@ def _state(effect: str, difference: Difference) -> tuple[str, str]:
         field = f"progress[{peer!r}].{field}" if is_progress else f"{field}[{peer!r}]"
     if not field:  # Such an effect's name reads as the start of a sentence: "emitted".
         return f"{effect} {as_code(actual)}", as_code(expected)
+    if field == "snapshot" and in_words(actual) != in_words(expected):
+        did = f"a snapshot {in_words(actual)}" if actual else "no snapshot"
+        does = f"one {in_words(expected)}" if expected else "none"
+        return f"left the server with {did}", f"leaves it with {does}"
     if field in ("votes", "pre_votes"):  # The effect is a sorted list, but the field is a set.
         actual, expected = set(actual), set(expected)
     part = next(_parts(actual, expected, as_code))

@@ -4,6 +4,8 @@ The solution is a student's function for one rule of Raft. A situation is someth
 should exercise, such as a split vote.
 """
 
+from contextlib import suppress
+
 from msgspec import Struct
 
 from raftcore.checks.invariants import INVARIANTS
@@ -16,7 +18,8 @@ from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.failure import Failure, violation_of_exception
 from raftcore.fuzz.runner import LINEARIZABILITY, run_seed
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.errors import ConditionNotReached, RuleError
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 SAFETY_PROPERTIES = frozenset({LINEARIZABILITY, *(invariant.name for invariant in INVARIANTS)})
 
@@ -130,7 +133,8 @@ def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | N
     """A run that ends at the function's first error, or None if the run has no error.
 
     An error is a call that does not return, raises an exception, or returns the wrong type. One
-    follower is cut off long enough to need a snapshot, if the exercise has snapshots.
+    follower is cut off long enough to need a snapshot, if the exercise has snapshots. Then that
+    happens again, and a restart makes it lose all chunks before the last.
     """
     cluster = Cluster(3, 0, exercise.config, solution.rules, checks=False)
     try:
@@ -140,12 +144,30 @@ def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | N
         _write_and_read(cluster, leader)
         cluster.heal()
         cluster.run_for(2_000)
+        if exercise.config.snapshot_every:
+            _restart_before_last_chunk(cluster)
     except RuleError as error:
         actions = len(cluster.scenario.actions)
         return Counterexample(
             0, cluster.scenario, violation_of_exception(cluster, error), actions, solution.rules
         )
     return None
+
+
+def _restart_before_last_chunk(cluster: Cluster) -> None:
+    def is_last_chunk_sent() -> bool:
+        messages = (flight.message for flight in cluster.view.messages.values())
+        return any(type(chunk) is InstallSnapshot and chunk.done for chunk in messages)
+
+    leader, follower = _leader_and_follower(cluster)
+    cluster.crash(follower)
+    _write_and_read(cluster, leader)
+    cluster.restart(follower)
+    with suppress(ConditionNotReached):  # the function may never ask for the last chunk
+        cluster.run_until(is_last_chunk_sent, 2_000)
+        cluster.crash(follower)
+        cluster.restart(follower)
+        cluster.run_for(1_000)
 
 
 def _leader_and_follower(cluster: Cluster) -> tuple[str, str]:

@@ -7,11 +7,12 @@ from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.path_listing import attributes_read, shown_state
+from raftcore.course.grading.path_values import state_fields
 from raftcore.course.grading.recorded_calls import case_of
 from raftcore.course.grading.sentences import explaining_criterion, reason_of
 from raftcore.course.grading.solution import error_origin
 from raftcore.facts.departures import RuleDeparture, differing_effects, differing_fields
-from raftcore.facts.rule_effects import TIMER, Effects
+from raftcore.facts.rule_effects import FIELD_OF_EFFECT, TIMER, Effects
 from raftcore.user_code.comparison import Explain, ExplainingRules, Explanation
 from raftcore.user_code.rulebook import RAFT
 from raftcore.user_code.timer_check import TIMER_NOT_RESET
@@ -88,18 +89,20 @@ class _Call:
         me, *request = arguments
         self._exercise = exercise
         self._call = RecordedCall(me, next(iter(request), None), {}, 0, frozenset())
-        self._state: tuple[tuple[str, str], ...] = ()
+        self._session: tuple[tuple[str, str], ...] = ()
+        self._fields: dict[str, str] = {}
         self.case = case_of(exercise, self._call)
         self._reasons: dict[Criterion, str] = {}
         """For the call's case, and each criterion that judges some of its effects."""
         if isinstance(me, NodeState):
-            fields = shown_state(me, _attributes_of(exercise.rule))
-            self._state = tuple((f"me.{name}", text) for name, text in fields.items())
+            self._fields = state_fields(me)
         elif isinstance(me, Session):
             names = ("sequence_num", "ok", "value")
-            self._state = tuple((f"session.{name}", in_words(getattr(me, name))) for name in names)
+            self._session = tuple(
+                (f"session.{name}", in_words(getattr(me, name))) for name in names
+            )
         elif me is None:
-            self._state = (("session", "None"),)
+            self._session = (("session", "None"),)
         if self.case is None:
             return
         for criterion in exercise.criteria:
@@ -108,12 +111,20 @@ class _Call:
 
     def explain(self, departure: RuleDeparture, effect: str = "") -> Explanation:
         """Explain this effect, or by default the first wrong one."""
+        state = self._given_state(departure)
         if self.case is None or "raised" in departure.actual or "raised" in departure.expected:
-            return Explanation(state=self._state)
+            return Explanation(state=state)
         effect = effect or departure.effects()[0]
         criterion = next((other for other in self._reasons if effect in other.effects), self.case)
         source = explaining_criterion(self._exercise, criterion, departure, effect)
         if source is None:
-            return Explanation(state=self._state)
+            return Explanation(state=state)
         reason = self._reasons.get(source, source.because)
-        return Explanation(f"Raft does that because {reason} ({source.section}).", self._state)
+        return Explanation(f"Raft does that because {reason} ({source.section}).", state)
+
+    def _given_state(self, departure: RuleDeparture) -> tuple[tuple[str, str], ...]:
+        """The session, or the fields that Raft's own rule reads and those that end up wrong."""
+        effects = differing_effects(departure.expected, departure.actual)
+        wrong_fields = {FIELD_OF_EFFECT.get(effect, "") for effect in effects}
+        fields = shown_state(self._fields, _attributes_of(self._exercise.rule) | wrong_fields)
+        return self._session or tuple((f"me.{name}", text) for name, text in fields.items())

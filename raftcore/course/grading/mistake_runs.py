@@ -10,6 +10,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore.checks.violation import RuleDifference
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.grading_run import GradingRun
@@ -123,7 +124,7 @@ def shrunk_run(exercise: Exercise, seed: int, failure: Failure, rules: Rulebook)
     return minimize(seed, failure, rules, usual=exercise.config, min_size=min_size)
 
 
-def has_mistake(run: Counterexample, reference: ExplainingRules) -> bool:
-    """Whether the function makes the mistake in this run."""
+def mistake_in(run: Counterexample, reference: ExplainingRules) -> RuleDifference | None:
+    """The first call of this run in which the function makes the mistake, if there is one."""
     compared_run = replace(run, rules=replace(run.rules, reference=reference))
-    return compared_run.cluster().rule_difference is not None
+    return compared_run.cluster().rule_difference

@@ -132,7 +132,8 @@ class PathLog:
             self._fields = state_fields(self._me)
         line = self._running[-1].line
         for name, text in self._fields.items():
-            if text != previous_fields[name]:
+            # Only the lab's helpers change synced_index, and a student need not know that they do.
+            if text != previous_fields[name] and name != "synced_index":
                 self.writers[name].add(line)
                 if name in PROGRESS_FIELDS:
                     self.writers["progress"].add(line)

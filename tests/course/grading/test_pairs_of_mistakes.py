@@ -95,7 +95,7 @@ def gist(text: str) -> str:
         return " ".join(re.findall(r"^\w+ me\.\w+", text))
     if text.startswith(("sent ", "answered ")):
         return text.split()[0]
-    if text.startswith("installed a snapshot"):  # A cluster's error for an incomplete one.
+    if text.startswith(("installed a snapshot", "left the server with")):  # incomplete, or wrong
         return "left me.snapshot"
     if struct := re.match(r"returned \w+\(", text):
         return struct[0]
@@ -189,6 +189,7 @@ HIDDEN_MISTAKES = {
         (*OLD_VOTES, "    me.reset_election_timer()\n", "", "if voter != me.id", "if True"),
     ),
     "nobody is asked, so no vote can be kept": ("02", (*OLD_VOTES, "voter != me.id", "False")),
+    "a restart must lose chunks": ("09", snapshot_texts.WRONG["installs despite a gap"]),
     "an old snapshot must arrive late": ("09", snapshot_texts.WRONG["installs old snapshots"]),
 }
 

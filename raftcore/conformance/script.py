@@ -149,8 +149,8 @@ class Script:
         view = self.cluster.view
         if sentence := why_not(view):
             detail = uncommitted_on_majority(view) if name == NO_ANSWER else ""
-            waited_ms = self.cluster.now_ms - start_ms
-            error = node_error(f"after {waited_ms:,.0f} ms, {sentence}{detail}", name)
+            waited_s = (self.cluster.now_ms - start_ms) / 1_000
+            error = node_error(f"after a wait of {waited_s:.3g} s, {sentence}{detail}", name)
             error.servers = tuple(servers)
             raise error
 

@@ -1,5 +1,9 @@
 """The errors of a node that does not follow the protocol."""
 
+import re
+from contextlib import suppress
+from typing import Any
+
 import msgspec
 
 from raftcore._support.source_lines import definition_place
@@ -12,6 +16,8 @@ INVALID_OUTPUT = "Invalid output"
 
 EMPTY_SNAPSHOT = "Empty snapshot"
 """The name under which a hunt reports that an MIT Raft applied a snapshot without data."""
+
+_TOO_LOW = re.compile(r"Expected `\w+` >= (\S+) - at `\$(\..+)`")
 
 
 def node_error(sentence: str, finding: str = INVALID_OUTPUT) -> RuleError:
@@ -38,8 +44,20 @@ def checked_output(kind: type, output: AnyOutput) -> AnyOutput:
             state = output.state
             if state.next_index is not None or state.match_index is not None:
                 return checked_output(kind, without_progress(output))
-        problem = str(error).replace("`$.state", "`report()").replace("`$.", "`")
         raise node_error(
-            f"{kind.__name__} produced invalid output: {problem} (defined in "
-            f"{definition_place(kind)})"
+            f"the class {kind.__name__} produced invalid output: {_problem(output, error)} "
+            f"(defined in {definition_place(kind)})"
         ) from None
+
+
+def _problem(output: AnyOutput, error: Exception) -> str:
+    """Say which number of the output is too low, or else repeat the validator's words."""
+    if too_low := _TOO_LOW.fullmatch(str(error)):
+        minimum, path = too_low.groups()
+        value: Any = output
+        with suppress(AttributeError, LookupError, TypeError):  # the wire's layout may differ
+            for name, position in re.findall(r"\.(\w+)|\[(\d+)\]", path):
+                owner, value = value, getattr(value, name) if name else value[int(position)]
+            if name and isinstance(value, int | float):
+                return f"its {type(owner).__name__} has {name}={value}, which is below {minimum}"
+    return str(error).replace("`$.state", "`report()").replace("`$.", "`")

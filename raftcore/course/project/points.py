@@ -98,9 +98,8 @@ def grade_part(
             result for result in results if _violated_property(result) in UNSAFE_FAILURES
         ]
         reruns = [_with_tested_rules_only(result) for result in unsafe_results]
-        # The report explains one failure in detail: the first unsafe one, or else the first of any
-        # kind.
-        failed_results = unsafe_results or [result for result in results if result.failed]
+        # The report explains one failure in detail: the first unsafe one, or else the costliest.
+        failed_results = unsafe_results or _costliest_failures(results, weights)
         main_failure = _with_progress(failed_results[0]) if failed_results else None
     except RuleError as error:
         return Report(no_points(part, str(error), points), lambda: None)
@@ -137,6 +136,31 @@ def no_points(part: str, why: str, points: Mapping[str, int] | None = None) -> G
     return Grade(part, (replace(first_row, text=why), *other_rows), why)
 
 
+def _costliest_failures(
+    results: Sequence[ScenarioResult], weights: dict[str, int]
+) -> list[ScenarioResult]:
+    """The scenarios that fail in the way that costs the most points; the earliest way in a tie."""
+    groups: dict[str, list[ScenarioResult]] = {}
+    for result in results:
+        if result.failed:
+            groups.setdefault(_failure_key(result), []).append(result)
+
+    def cost(group: list[ScenarioResult]) -> int:
+        costs_safety = any(
+            result.name in PARTS[results[0].part].safety_scenarios and not _tests_safety(result)
+            for result in group
+        )
+        return sum(weights[result.name] for result in group) + costs_safety * weights[SAFETY]
+
+    return max(groups.values(), key=cost, default=[])
+
+
+def _failure_key(result: ScenarioResult) -> str:
+    """A text that is the same for scenarios that fail in the same way."""
+    name = _violated_property(result)
+    return name if name in NAMED_FAILURES else _problem(result) or result.sentence
+
+
 def _with_tested_rules_only(unsafe_result: ScenarioResult) -> ScenarioResult:
     """Run a scenario again, and ignore the safety rules that it is not about."""
     ignored_rules = tuple(
@@ -165,8 +189,7 @@ def _scenario_rows(
         cause = _cause(result)
         property_name = _violated_property(result)
         failure_name = property_name if property_name in NAMED_FAILURES else ""
-        failure_key = failure_name or _problem(result) or text
-        first_scenario = first_scenario_by_failure.setdefault(failure_key, name)
+        first_scenario = first_scenario_by_failure.setdefault(_failure_key(result), name)
         if result.failed and first_scenario != name:
             text = f"{failure_name or 'The same error'}, as in {first_scenario}."
             cause = ""

@@ -112,18 +112,19 @@ class ElectionCheck:
         if has_majority:  # the node may become leader and step down within one later step
             self.led_term = me.current_term
         tally = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
+        size = len(self.peers) + 1
+        needed = f"majority: {majority(size)} of {size}"
         if me.role is LEADER and not has_majority:
             # If no invalid replies explain this, leave it to the invariant Elected by Majority.
             if miscount := self._miscounted_text(advice):
                 self.findings.violate(
                     SafetyRule.COUNT_VOTES,
-                    f"became leader {tally}, which is not a majority of {len(self.peers) + 1}. "
-                    f"{miscount}",
+                    f"became leader {tally}, which is too few ({needed}). {miscount}",
                 )
         elif me.role is CANDIDATE and has_majority:
             self.findings.depart(
                 ProgressRule.LEAD,
-                f"is still a candidate {tally}, which is a majority of {len(self.peers) + 1}. "
+                f"is still a candidate {tally}, which is enough ({needed}). "
                 f"{self.step.unused_majority_text}",
                 about_source=False,
             )
@@ -157,7 +158,7 @@ class ElectionCheck:
         if not reply.vote_granted:
             advice = ONLY_GRANTED
         elif reply.term != self.me.current_term:
-            advice = "Count only votes of the current term"
+            advice = "A vote counts once, in the term in which it was cast, and in no other"
         elif self.step.source in self._votes:
             advice = "Count each voter once"
             description += " a second time"

@@ -24,7 +24,7 @@ from raftcore.course import grade_project
 from raftcore.course.project import PARTS, no_points, points
 from raftcore.course.project.parts import weights_of
 from raftcore.course.project.tested_rules import TESTED_RULES
-from raftcore.nodes import RequestVote, Role
+from raftcore.nodes import AppendEntries, RequestVote, Role
 from raftcore.nodes.protocol import Output, State
 from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.user_code.rulebook import Rulebook
@@ -337,3 +337,25 @@ def test_errors_that_differ_only_in_server_and_input_are_told_once():
     repeated = [row for row in others if first.name in row.text]
     assert repeated
     assert not any("no luck" in row.text for row in others)
+
+
+class GoesBackTooFarAndNeedsPeers(PlainRaft):
+    def on_command(self, command):
+        if self.peers:
+            super().on_command(command)
+
+    def handle_append_entries_reply(self, reply):
+        if reply.success:
+            super().handle_append_entries_reply(reply)
+        else:
+            term = self.current_term
+            self.send(reply.follower_id, AppendEntries(term, self.id, -1, 0, (), 0))
+
+
+@pytest.mark.slow
+def test_the_report_is_about_the_costliest_mistake_and_gives_the_invalid_value():
+    report = points.grade_part(GoesBackTooFarAndNeedsPeers, "replication", cores=1)
+    assert {row.name: row.points for row in report.criteria}["single-server"] == 0
+    assert "the class GoesBackTooFarAndNeedsPeers" in report.first_difference
+    assert "its AppendEntries has prev_log_index=-1, which is below 0" in report.first_difference
+    assert "prev_log_index=-1" in report.counterexample.violation.sentence

@@ -217,8 +217,8 @@ def test_the_printed_summary_is_brief_and_still_says_what_was_missed(
     assert hunt(node=node, faults="crashes", seeds=2, size=3, cores=1) is None
     summary = capsys.readouterr().out.rpartition("\r")[2]
     assert len(summary.split()) < 50
-    assert "No run put " in summary
-    assert ("does not report enough" in summary) == (node is not None)
+    assert " had nothing to judge" in summary
+    assert ("The lab skipped" in summary) == (node is not None)
 
 
 def test_a_situation_that_a_node_does_not_show_is_unknown() -> None:

@@ -99,7 +99,8 @@ class OneLeaderPerTerm(StateInvariant):
         if before.term != after.term:
             return ""
         if before.leader and after.leader and after.leader != before.leader:
-            return f"followed {before.leader} and then {after.leader} in term {after.term}"
+            leaders = f"first {before.leader} and then {after.leader}"
+            return f"regarded {leaders} as the leader of term {after.term}"
         return ""
 
 

@@ -395,12 +395,13 @@ def _key_of(answer: Completed) -> str:
 
 
 def _no_harm_lines(search: _Search) -> Iterator[str]:
+    yield f"No harm found in {len(RUNS)} random runs, but that is not a proof."
     if search.departures:
+        yield ""
         yield fill("The change departs from Figure 2, which need not do harm. For example:")
         for name, violation in sorted(search.departures.items()):
             yield fill(f'- {violation.sentence}, which fails the check "{name}".')
         yield ""
-    yield f"No harm found in {len(RUNS)} random runs, but that is not a proof."
     yield _describe_scope(search.config)
     yield fill(
         '"Stuck" only means that no write succeeds. It does not cover a follower that stays '

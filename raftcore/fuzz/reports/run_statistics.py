@@ -133,12 +133,14 @@ class RunStatistics:
         """A few plain sentences on what the runs have missed."""
         lines = []
         if names := self._not_exercised:
+            checks = "check" if len(names) == 1 else "checks"
+            names = [f'"{name}"' for name in names]
             if len(names) > MAX_NAMED:
                 names[MAX_NAMED:] = [f"{len(names) - MAX_NAMED} more"]
-            lines.append(f"No run put {join_with_and(names)} to the test.")
+            lines.append(f"The {checks} {join_with_and(names)} had nothing to judge.")
         if self.not_checked:
             checks = counted(len(self.not_checked), "check")
-            lines.append(f"This Raft does not report enough for {checks}.")
+            lines.append(f"The lab skipped {checks}: it can't see enough of this Raft.")
         return [*lines, "That is no proof. on_progress=print lists what was not tested."]
 
     def _coverage(self) -> list[str]:

@@ -143,7 +143,9 @@ def _outcome(sent_command: SentCommand) -> str:
         text += f": {_shorten(result.value)}"
     # A result that is not the answer comes from a server, and never reached the client.
     is_known_to_client = result is sent_command.answer
-    return text if is_known_to_client else f"{text} ({no_answer_text})"
+    if is_known_to_client:
+        return text
+    return f"{text} ({no_answer_text if sent_command.answer else 'the client does not know yet'})"
 
 
 def _store_changes(commands: Iterable[SentCommand]) -> Iterator[tuple[int, Changes]]:

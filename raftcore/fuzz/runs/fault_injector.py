@@ -13,6 +13,8 @@ from raftcore.vocabulary.commands import Command, Get, ReadMode, Set
 from raftcore.vocabulary.regions import farthest_server_ms
 
 WRITERS = ("C1", "C2", "C3")
+REQUESTERS = (*WRITERS, "C4", "C5")
+"""The clients that send a hunt's requests. All others only read or probe for the hunt itself."""
 READERS = ("C6", "C7", "C8")
 """Readers are separate from WRITERS, so that a read does not wait behind its client's write."""
 

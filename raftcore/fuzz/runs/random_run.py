@@ -17,7 +17,7 @@ from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.cluster.scripting import run_until_view
 from raftcore.explain.eligible_leaders import guarantees_leader
-from raftcore.fuzz.runs.fault_injector import WRITERS, FaultInjector
+from raftcore.fuzz.runs.fault_injector import REQUESTERS, WRITERS, FaultInjector
 from raftcore.fuzz.runs.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.runs.initial_logs import random_logs
 from raftcore.fuzz.runs.partial_partition import keep_one_quorum_connected
@@ -293,7 +293,7 @@ class RandomRun(FaultInjector):
 
     def _submit_command(self) -> None:
         through = self.random.choice([None, self._target_server()])
-        client = self.random.choice(["C1", "C2", "C3", "C4", "C5"])
+        client = self.random.choice(REQUESTERS)
         self.submit(self._draw_command(), client, through)
 
     def _add_server(self) -> None:

@@ -51,7 +51,7 @@ def test_a_server_follows_one_leader_in_a_term() -> None:
     )
     for vote in "S3", None:
         assert not OneLeaderPerTerm.find_violation(before, before._replace(voted_for=vote))
-    assert "followed S2 and then S3" in OneLeaderPerTerm.find_violation(
+    assert "first S2 and then S3 as the leader" in OneLeaderPerTerm.find_violation(
         before, before._replace(leader="S3")
     )
 

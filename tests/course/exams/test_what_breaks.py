@@ -209,10 +209,10 @@ def test_unchanged_raft_does_no_harm_and_the_answer_states_its_limits():
 
 
 @pytest.mark.slow
-def test_departures_from_figure_2_come_first():
+def test_departures_from_figure_2_follow_the_verdict():
     """Only former candidates forget their votes, and the winner's majority has none of them."""
     answer = answer_for("3")
-    assert words_of(answer) == Mentions("departs from Figure 2 … Vote Once … No harm found")
+    assert words_of(answer) == Mentions("No harm found … departs from Figure 2 … Vote Once")
 
 
 @pytest.mark.slow

@@ -276,6 +276,7 @@ NO_PROMISES = (
     "Its own copy counts only once it is on disk",
     "which no longer waits for it",
     "Only a majority can elect",
+    "Only majorities of both the old and the new voters can elect",
     "no leader can get a majority",
 )
 """Words that look like a promise, but state a rule, a condition or what is so now."""

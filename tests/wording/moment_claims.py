@@ -58,6 +58,25 @@ def votes_for(scene: Scene, voter: str, candidate: str, term: int) -> None:
     need(grants or replies is None, "it sends no such vote")
 
 
+@claim(
+    "<S> votes for <S> in term \\d+, although its own log is more up to date: it ends with entry "
+    "<N> of term <N>, and S\\d+'s (?:is empty|with entry <N> of term <N>)"
+)
+def votes_for_an_older_log(
+    scene: Scene, voter: str, candidate: str, index: int, term: int, *their_end: int | None
+) -> None:
+    their_index, their_term = (number or 0 for number in their_end)
+    scene.about(voter)
+    compares_logs(scene, index, term, candidate, their_index, their_term)
+    need((term, index) > (their_term, their_index), "it is not more up to date")
+
+
+@claim("<S> votes for <S> in term <N>, although it has voted for (S\\d+|itself)")
+def votes_twice(scene: Scene, voter: str, candidate: str, term: int, choice: str) -> None:
+    choice = voter if choice == "itself" else choice
+    need(choice != candidate and scene.has_voted(voter, choice, term), "it has not")
+
+
 @claim("A vote counts once it arrives: <S> has <OF> so far")
 def has_votes_so_far(scene: Scene, name: str, said: Shares) -> None:
     candidate = scene.in_role(name, "candidate")
@@ -404,22 +423,28 @@ def appends(scene: Scene, name: str, span: range, source: str | None) -> None:
         need({(index, server.entry(index)) for index in span} <= sent, "those were not sent")
 
 
-@claim("<S> deletes <ENTRIES>(?:: its log conflicts with leader <S>'s)?")
-def deletes(scene: Scene, name: str, span: range, leader: str | None) -> None:
+@claim(
+    "<S> delete[sd] <ENTRIES>"
+    "(?:(: its log conflicts with (?:leader|what)|, although nothing that) <S>)?"
+)
+def deletes(scene: Scene, name: str, span: range, words: str | None, leader: str | None) -> None:
     server, _ = _change(
         scene,
         name,
         lambda old, new: (len(new.log), len(old.log)) == (span[0] - 1, span[-1]),
         "it deletes other entries",
     )
-    if leader:
+    if words and leader:
         sent = {
             (index, entry.term)
             for message in _messages(scene, leader, name, AppendEntries)
             for index, entry in carried(message).items()
         }
         index = span[0]
-        need(any(at == index and term != server.term_at(at) for at, term in sent), "no conflict")
+        rivals = {term for at, term in sent if at == index} - {server.term_at(index)}
+        need(bool(rivals) == ("conflicts" in words), f"the conflicting terms are {rivals}")
+        if words.endswith("leader"):
+            need(scene.in_role(leader, "leader").term_at(index) in rivals, "it lacks that entry")
 
 
 @claim("<S> confirms entry <N> to <S>, but their logs differ there")
@@ -592,14 +617,18 @@ def has_new_voters(scene: Scene, name: str, voters: set[str]) -> None:
 # ---- faults
 
 
-@claim(
-    "<SS>(?:, the leader of term <N>,)? crash(?:es)?\\.",
-    "The process of <SS>(?:, the leader of term <N>,)? ends",
-)
+@claim("<SS>(?:, the leader of term <N>,)? crash(?:es)?\\.")
 def crash(scene: Scene, servers: set[str], term: int | None) -> None:
     for name in servers:
         server, _ = _change(scene, name, lambda old, new: old.up and not new.up, "it does not")
         need(term is None or (server.role, server.term) == ("leader", term), "it did not lead")
+
+
+@claim("<S> crashes\\. [^.]*\\. The pieces of the snapshot were only in memory")
+def loses_pieces(scene: Scene, name: str) -> None:
+    flights = scene.account.flights(None, name, InstallSnapshot)
+    indexes = [it.message.last_included_index for it in flights if it.delivered <= scene.end]
+    need(max(indexes, default=0) > scene.states(name)[0].commit, "it has no unfinished snapshot")
 
 
 @claim(

@@ -147,6 +147,7 @@ class Frame(Struct, frozen=True, kw_only=True):
         discontinuity: Counts the jumps in time and between runs.
         paused_position: Where this run was last paused at an event.
         syncing: In the model checker, the servers with an unfinished disk sync.
+        compared: The frame of the run that is shown beside this selected one, if there is one.
     """
 
     view: ClusterView
@@ -169,6 +170,7 @@ class Frame(Struct, frozen=True, kw_only=True):
     paused_position: int = 0
     discontinuity: int = 0
     syncing: tuple[ServerId, ...] = ()
+    compared: "Frame | None" = None
 
     @property
     def is_paused_at_event(self) -> bool:

@@ -122,9 +122,13 @@ class FrameSource:
         return any(observer.watched for observer in self._skipped_observers)
 
     def publish(
-        self, moment: RunMoment, lab: LabState, guard: Callable[[Callable[[], None]], None]
-    ) -> None:
-        """Send the next frame to all observers that need one.
+        self,
+        moment: RunMoment,
+        lab: LabState,
+        guard: Callable[[Callable[[], None]], None],
+        compared: Frame | None = None,
+    ) -> Frame:
+        """Send the next frame to all observers that need one, and return it.
 
         Each observer is called through `guard`, which handles its errors.
         """
@@ -135,6 +139,7 @@ class FrameSource:
         self._frame = self._next_frame(
             moment,
             lab,
+            compared,
             reopened=any(observer in self._skipped_observers for observer in watched_observers),
         )
         self._skipped_observers = [
@@ -142,6 +147,7 @@ class FrameSource:
         ]
         for observer in watched_observers:
             guard(partial(observer.show, self._frame))
+        return self._frame
 
     def prepare_undo(self) -> None:
         """Let the run take a savepoint now, so that a click need not wait for one."""
@@ -169,7 +175,9 @@ class FrameSource:
         observer.show(frame)
         self.observers.append(observer)
 
-    def _next_frame(self, moment: RunMoment, lab: LabState, *, reopened: bool) -> Frame:
+    def _next_frame(
+        self, moment: RunMoment, lab: LabState, compared: Frame | None, *, reopened: bool
+    ) -> Frame:
         """Build the next frame. It counts as a jump if an observer missed frames (`reopened`)."""
         branch = moment.branch
         position = moment.position
@@ -212,6 +220,7 @@ class FrameSource:
             position=position,
             paused_position=paused_position,
             discontinuity=previous.discontinuity + 1 if has_jumped else previous.discontinuity,
+            compared=compared,
         )
 
 

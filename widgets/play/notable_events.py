@@ -337,6 +337,8 @@ class _Context(Struct):
 
     faults: FaultTracker
     configurations: dict[ServerId, Configuration]
+    configuration_index: Index = 0
+    """The index of the latest configuration that a leader has appended."""
     has_workload: bool = False
     followed: dict[ServerId, _FollowedEntry] = field(default_factory=dict)
     """For each leader, the one uncommitted entry that is followed, if there is one."""
@@ -348,7 +350,7 @@ class _Context(Struct):
     refusal_arrival: tuple[ServerId, ServerId, float] | None = None
     """The leader, the follower and the time of the latest refused AppendEntries' reply."""
     awaiting_piece: set[ServerId] = field(default_factory=set)
-    """The followers that are being sent a snapshot, and have no piece of it yet."""
+    """The followers that have got no piece since a transfer began, or since their restart."""
     reads: dict[ClientId, Index] = field(default_factory=dict)
     """For each client that is reading, the highest committed index when it began."""
     inherited: _InheritedEntries = field(default_factory=_InheritedEntries)
@@ -371,11 +373,12 @@ class NotableEvents(TraceReader[_Savepoint]):
 
     - Each change of role, and each new election (Figure 4).
     - The votes for a candidate, until a majority of them has arrived and it leads. A split vote.
-    - A client's request, its retry after a timeout, and its answer.
+    - A client's request, its retry after a timeout, and its answer. A read that waits for a
+      majority, but not under a workload.
     - Refusals: of a vote or a pre-vote, of a client that is redirected to the leader, and of
       AppendEntries. Of several equal ones, only the first; of votes, up to a majority.
     - A leader's retreat to an earlier entry after such a refusal, or its switch to a snapshot and
-      the arrival of the first piece.
+      the arrival of the first piece. After a restart, that piece is notable again.
     - Three events of a write: the leader's entry, the commit that answers the client, and the first
       follower that applies it.
     - The steps in between, for one write of a leader at a time and not under a workload: the leader
@@ -384,7 +387,7 @@ class NotableEvents(TraceReader[_Savepoint]):
     - Copies and commits of entries that a leader has from earlier terms (§5.4.2).
     - Catching up: a follower gets entries that it had refused or that are already committed, or a
       restarted server rebuilds its store.
-    - Faults, other actions such as repairs, membership changes and violations.
+    - Faults, other actions such as repairs, membership changes with their commits, and violations.
     """
 
     def __init__(self, trace: Trace) -> None:
@@ -537,6 +540,10 @@ class NotableEvents(TraceReader[_Savepoint]):
                 or self._absorb_client_event(event)
                 or self._absorb_cluster_event(event)
             )
+        if type(event) is events.SnapshotInstalled:  # If it still refuses, that is news.
+            context.refusals.latest.pop(event.server, None)
+        if type(event) is events.Restarted:
+            context.awaiting_piece.add(event.server)
         if type(event) in CATCH_UP_EVENTS:
             catches_up = context.catch_ups.absorb(event, context.leaderships.current)
             if catches_up and not kind:
@@ -586,6 +593,8 @@ class NotableEvents(TraceReader[_Savepoint]):
             if type(event.command) is Get:
                 context.reads[event.client] = context.inherited.committed
             return "request"
+        if type(event) is events.ReadStarted:
+            return None if context.has_workload else "progress"
         if type(event) is events.Completed:
             committed = context.reads.pop(event.client, 0)
             may_be_stale = event.ok and event.index < committed and not self._has_nodes
@@ -614,6 +623,8 @@ class NotableEvents(TraceReader[_Savepoint]):
                 return "refusal" if is_new else None
             case events.ConfigurationChanged(server=server, index=index):
                 context.configurations[server] = event.configuration
+                if server in context.leaderships.current:
+                    context.configuration_index = index
                 return "membership" if index and server in context.leaderships.current else None
             case events.Acted(action=action):
                 return self._absorb_action(action)
@@ -664,11 +675,12 @@ class NotableEvents(TraceReader[_Savepoint]):
             ):
                 context.write.commit = NotableEvent(position, event.at_ms, "commit")
                 context.write.leader = server
+                commits_members = context.inherited.committed < context.configuration_index <= index
                 commits_inherited = context.inherited.record_commit(index)
                 if server in context.followed and index >= context.followed[server].index:
                     del context.followed[server]
                     return "commit"
-                return "commit" if commits_inherited else None
+                return "commit" if commits_inherited or commits_members else None
             case events.Committed(index=index):
                 is_first_to_apply = context.write.record_follower_commit(index)
                 return "apply" if is_first_to_apply else None

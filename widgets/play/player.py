@@ -51,7 +51,7 @@ from widgets.play.introduction import Introduction, rehearse
 from widgets.play.known_violations import KnownViolations
 from widgets.play.memory_limit import MemoryLimit
 from widgets.play.pacer import start_pacer
-from widgets.play.playhead import Playhead
+from widgets.play.playhead import NOTABLE_WITHIN_MS, Playhead
 from widgets.play.questions import OpenQuestion
 from widgets.play.run_adapter import adapt_run
 from widgets.play.schedule import Schedule
@@ -61,6 +61,7 @@ from widgets.play.story_steps import StoryProgress
 from widgets.size_limit import require_drawable, why_too_large
 from widgets.text.commands import action_text
 from widgets.text.error_text import error_text, log_unexpected
+from widgets.text.quiet import quiet_text
 from widgets.text.settings import settings_text, unusual_settings
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
@@ -376,8 +377,8 @@ class Player:
             playhead = self.playhead
             if not self.slow_motion.is_calling:
                 if not playhead.next_notable():
-                    end_ms = playhead.main.branch.adapter.end_ms
-                    self.confirmation = f"Nothing else of note happens up to {end_ms:,.0f} ms."
+                    end = playhead.main.moment_at(None).view
+                    self.confirmation = quiet_text(end, NOTABLE_WITHIN_MS)
                 return
             start = playhead.moments[0]
 
@@ -720,8 +721,10 @@ class Player:
                 for source in self.playhead.frame_sources:
                     source.end(f"{reason} For a smaller run, make a new Lab.", self.guard)
                 return
-        for source, moment in reversed([*zip(self.playhead.frame_sources, moments, strict=False)]):
-            source.publish(moment, lab, self.guard)
+        compared = None
+        if len(moments) > 1:
+            compared = self.playhead.compared.publish(moments[1], lab, self.guard)
+        self.playhead.main.publish(moments[0], lab, self.guard, compared)
 
     def _beat(self, number: int) -> None:
         with self._lock:

@@ -16,8 +16,9 @@ A click may not switch runs during a cell (running_cell.py). So a method that sw
 """
 
 from _thread import RLock
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
+from math import inf
 from typing import TYPE_CHECKING, cast
 
 from raftcore import Cluster
@@ -35,7 +36,7 @@ from raftcore.vocabulary.errors import (
     ControlError,
     IncompleteStepError,
 )
-from raftcore.vocabulary.scalars import int_argument
+from raftcore.vocabulary.scalars import LONGEST_MS, int_argument
 from widgets.play.branch import (
     Branch,
     Divergence,
@@ -292,12 +293,14 @@ class Playhead:
     def previous_notable(self) -> None:
         """Show the moment of the previous notable event, or the beginning if there is none."""
         with self.lock:
-            branch = self.main.branch
-            notable = branch.notable_events.before(branch.run.trace.position_before(self.shown_ms))
-            self.go_to(notable.at_ms if notable else 0.0)
+            notables = (
+                branch.notable_events.before(branch.run.trace.position_before(self.shown_ms))
+                for branch in (moment.branch for moment in self.moments)
+            )
+            self.go_to(max((notable.at_ms for notable in notables if notable), default=0.0))
 
     def next_notable(self) -> bool:
-        """Show the moment of the next notable event, and return whether there is one.
+        """Show the moment of the next notable event of a run shown; return whether there is one.
 
         If a cluster has none yet, continue it until one happens, for at most NOTABLE_WITHIN_MS.
 
@@ -305,23 +308,47 @@ class Playhead:
         """
         with self.own_clocks() as has_clocks:
             branch = self.main.branch
-            position = self.moments[0].position
+            start = self.moments[0]
+
+            def notable_ms() -> float:
+                notables = [branch.notable_events.after(start.position)]
+                if self.is_comparing:  # That run may be behind the selected one, or ahead of it.
+                    other = self.compared.branch
+                    notable = other.notable_events.after(other.run.trace.position_at(start.at_ms))
+                    if notable and notable.at_ms <= branch.adapter.end_ms:
+                        notables.append(notable)
+                return min((notable.at_ms for notable in notables if notable), default=inf)
 
             def has_notable() -> bool:
-                return branch.notable_events.after(position) is not None
+                return notable_ms() < inf
 
-            notable = branch.notable_events.after(position)
-            if notable:
-                self.go_to(notable.at_ms)
+            if has_notable():
+                self.go_to(notable_ms())
             elif branch.cluster is not None:
                 if not has_clocks:
                     raise ControlError(CLOCK_IS_OWNED)
                 self.go_to_end()
-                with suppress(ConditionNotReached):
-                    branch.cluster.run_until(has_notable, NOTABLE_WITHIN_MS)
+                if self.is_comparing:
+                    self._run_both_until(branch.cluster, has_notable)
+                else:
+                    with suppress(ConditionNotReached):
+                        branch.cluster.run_until(has_notable, NOTABLE_WITHIN_MS)
             if has_clocks:
                 self._catch_up()
             return has_notable()
+
+    def _run_both_until(self, selected: Cluster, is_reached: Callable[[], bool]) -> None:
+        """Continue both runs event by event, so that a stop leaves neither of them in its past."""
+        limit_ms = min(selected.now_ms + NOTABLE_WITHIN_MS, LONGEST_MS)
+        compared = self.compared.branch
+        while not is_reached() and selected.now_ms < limit_ms:
+            due_ms = [limit_ms, simulation_of(selected).next_ms]
+            if notable := compared.notable_events.after(self.moments[1].position):
+                due_ms.append(notable.at_ms)
+            if compared.cluster and simulation_of(compared.cluster).next_ms > selected.now_ms:
+                due_ms.append(simulation_of(compared.cluster).next_ms)
+            simulation_of(selected).run_to(max(min(due_ms), selected.now_ms))
+            self._catch_up()
 
     def advance(self, span_ms: float) -> bool:
         """Move forward by this simulated time; at the end of a cluster, continue it.

@@ -31,12 +31,12 @@ from raftcore.facts.reach import (
     reaches,
     true_followers,
 )
-from raftcore.facts.tallies import Tally, commits_as_raft, seeks_pre_votes, tally, votes
+from raftcore.facts.tallies import commits_as_raft, seeks_pre_votes, tally, votes
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.text.quorums import tally_text
+from widgets.text.quorums import tally_text, voters_text
 
 ELECTION_RULES = ("start_election", "answer_request_vote", "handle_request_vote_reply")
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
@@ -213,17 +213,12 @@ def _followers_text(view: ClusterView, leader: ServerView, followers: set[Server
     in_time = " in time" if has_poor_links(view, [leader]) else ""
     if leader.configuration.is_joint:
         support = tally(leader.configuration, {leader.id, *followers})
-        return f"{_joint_voters_text(support)} support it{in_time}"
+        return f"{voters_text(support)} support it{in_time}"
     count = len(followers.intersection(other_voters))
     if not count:
         return f"no other server follows it{in_time}"
     verb = "follows" if count == 1 else "follow"
     return f"{count} of the {len(other_voters)} other servers {verb} it{in_time}"
-
-
-def _joint_voters_text(count: Tally) -> str:
-    old, new = count.groups
-    return f"{tally_text([old])} old and {tally_text([new])} new voters"
 
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:
@@ -309,7 +304,7 @@ def election_text(view: ClusterView) -> str:
 def _votes_text(candidate: ServerView) -> str:
     arrived = votes(candidate).arrived
     if len(arrived.groups) > 1:
-        return f"the votes of {_joint_voters_text(arrived)}"
+        return f"the votes of {voters_text(arrived)}"
     [group] = arrived.groups
     if group.is_met:
         return "the votes of a majority"

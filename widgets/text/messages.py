@@ -128,11 +128,11 @@ def message_summary(message: Message) -> str:
             return f"AppendEntries reply +{match_text}"
         case AppendEntriesReply():
             # A refusal for an older term names no index, and a node's refusal need not name one.
-            position_text = f" at index {message.prev_log_index}" if message.prev_log_index else ""
-            return (
-                f"AppendEntries reply −{position_text}, "
-                f"term {message.term}{_refusal_suffix(message.reason)}"
-            )
+            # The term comes first: after the index, it would read like prevLogTerm.
+            refusal = _refusal_suffix(message.reason)
+            if message.prev_log_index:
+                refusal = f"{refusal or ', refused'} at index {message.prev_log_index}"
+            return f"AppendEntries reply −, term {message.term}{refusal}"
         case InstallSnapshot(data=b"", done=False):
             return (
                 f"InstallSnapshot up to entry {message.last_included_index}: "

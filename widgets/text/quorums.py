@@ -35,6 +35,14 @@ def tally_text(groups: Iterable[Quorum]) -> str:
     return " and ".join(f"{len(group.counted_voters)} of {len(group.voters)}" for group in groups)
 
 
+def voters_text(count: Tally) -> str:
+    """A count for a sentence: "3 of 5", or "2 of 3 old and 1 of 3 new voters" (§6)."""
+    if len(count.groups) < 2:
+        return tally_text(count.groups)
+    old, new = count.groups
+    return f"{tally_text([old])} old and {tally_text([new])} new voters"
+
+
 def needs_wordings(needs: list[int]) -> list[str]:
     """How many confirmations each group of voters lacks. A joint configuration has two (§6).
 

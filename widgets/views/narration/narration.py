@@ -4,8 +4,11 @@ It shares its place with the status, which is shown while there is nothing to na
 """
 
 from raftcore.checks.violation import RuleDifference
+from raftcore.facts.steps import step_at
 from raftcore.staging import BY_HAND
+from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.events import ServerEvent
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.play.notable_events import STEP_ONLY_KINDS
@@ -13,6 +16,7 @@ from widgets.play.run_checker import ViolationReport
 from widgets.text.cluster_status import why_no_quorum
 from widgets.text.error_text import violation_text
 from widgets.text.format import clip
+from widgets.text.messages import message_name
 from widgets.views.base import View
 from widgets.views.narration.sentences import Narration, beginning, narrate
 from widgets.views.narration.state import NarrationState
@@ -43,12 +47,15 @@ class NarrationLine(View):
             frame.lab.playing,
             frame.view.at_ms > 0,
             has_next_event(frame),
+            compared_narration(frame),
         )
 
     def view_state(self, frame: Frame) -> NarrationState:
         narration = narration_of(frame)
         if not (stays_until_next(narration, frame.view) or replaces_status(frame)):
             narration = Narration("")
+        compared = compared_narration(frame)
+        narration = compared or narration
         # The notice (the lab's latest error message) may already show the same sentence.
         is_in_notice = narration.text.rstrip(".…") in frame.lab.notice
         return {
@@ -58,10 +65,27 @@ class NarrationLine(View):
             "entry": narration.entry,
             "refusal": narration.refusal,
             "differs": narration.differs,
+            "is_compared": compared is not None,
             "playing": frame.lab.playing,
             "has_previous": frame.view.at_ms > 0,
             "has_next": has_next_event(frame),
         }
+
+
+def compared_narration(frame: Frame) -> Narration | None:
+    """The sentence of the compared run, if only that run has a notable event at this pause.
+
+    It has no highlights and no question, since those would go to the selected run.
+    """
+    compared = frame.compared
+    if compared and _is_at_notable_event(compared) and not _is_at_notable_event(frame):
+        return Narration(narration_of(compared).text)
+    return None
+
+
+def _is_at_notable_event(frame: Frame) -> bool:
+    event = frame.notable_events.before(frame.position)
+    return not frame.lab.playing and event is not None and event.at_ms == frame.lab.shown_ms
 
 
 def replaces_status(frame: Frame) -> bool:
@@ -117,7 +141,7 @@ def narration_of(frame: Frame) -> Narration:
     if cause and cause.servers and cause.at_ms == at_ms:
         return Narration(clip(f"{cause.sentence}.", MAX_LENGTH), cause.servers)
     if report := narrated_violation(frame, position):
-        return _violation_narration(report)
+        return _violation_narration(report, frame.trace)
     return narrate(frame.trace, position)
 
 
@@ -132,11 +156,33 @@ def narrated_violation(frame: Frame, position: int) -> ViolationReport | None:
     return None
 
 
-def _violation_narration(report: ViolationReport) -> Narration:
+def _violation_narration(report: ViolationReport, trace: Trace) -> Narration:
+    text = clip(violation_text(report.violation), MAX_LENGTH)
+    cause = _late_message_text(report, trace)
+    if cause and len(text) + len(cause) < MAX_LENGTH:
+        text = f"{text.removesuffix('.')}. {cause}"
     return Narration(
-        clip(violation_text(report.violation), MAX_LENGTH),
+        text,
         tuple(report.violation.servers),
         differs=isinstance(report.violation, RuleDifference),
+    )
+
+
+def _late_message_text(report: ViolationReport, trace: Trace) -> str:
+    """A sentence on the message that leads to a violation, if that came late; or ""."""
+    position = report.detected_at_position
+    if not isinstance(trace[position], ServerEvent):
+        return ""
+    delivery = step_at(trace, position).delivery
+    if delivery is None:
+        return ""
+    before = trace.view_after(trace.position_before(delivery.at_ms))
+    sent = before.messages.get(delivery.id)
+    if sent is None or delivery.at_ms - sent.at_ms <= before.config.heartbeat_ms:
+        return ""
+    return (
+        f"{delivery.target} has just handled {delivery.source}'s {message_name(delivery.message)}, "
+        f"which took {delivery.at_ms - sent.at_ms:,.0f} ms to arrive."
     )
 
 

@@ -12,6 +12,7 @@ class NarrationState(TypedDict):
         entry: An index in the log of `servers[0]`, 0 for none.
         refusal: The position in the trace of the refusal that it is about, or None.
         differs: Whether it says that a user's rule differs from Raft's.
+        is_compared: Whether it is about the compared run, on the right.
     """
 
     text: str
@@ -20,6 +21,7 @@ class NarrationState(TypedDict):
     entry: int
     refusal: int | None
     differs: bool
+    is_compared: bool
     playing: bool
     has_previous: bool
     has_next: bool

@@ -10,13 +10,14 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore.facts.outcomes import deletion_at
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.actions import Crash, CreateServer, SetLink, Submit
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.wording import counted, join_with_and
+from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 from widgets.text.commands import command_text, done_text
 from widgets.views.narration.sentences import (
     clients,
@@ -154,14 +155,19 @@ def _with_other_actions(text: str, moment: Moment) -> str:
     return f"{text}.{citation}"
 
 
-def _with_other_roles(narration: Narration, event: events.Event, moment: Moment) -> Narration:
-    """Add the changes of role that the narration of this event does not state (Figure 4)."""
+def _with_other_changes(narration: Narration, event: events.Event, moment: Moment) -> Narration:
+    """Add the changes of role (Figure 4) and the deletions that this event's narration omits."""
     clauses = []
     for name, change in moment.role_changes().items():
         # One sentence can be about several servers that become candidates together.
         is_told = isinstance(event, events.RoleChanged) and name in narration.servers
         if not (is_told and change == replace(event, server=name)):
             clauses.append(f"{name} {NEW_ROLES[change.role].format(change.term)}")
+    for position, other in enumerate(moment.events, moment.first):
+        is_untold = isinstance(other, events.LogTruncated) and other is not event
+        if is_untold and (deletion := deletion_at(moment.trace, position)):
+            entries = entries_text(deletion.indexes[0], deletion.indexes[-1])
+            clauses.append(f"{deletion.step.server} deleted {entries}")
     if not clauses:
         return narration
     text, citation = split_citation(narration.text)
@@ -190,5 +196,5 @@ def _narrate_moment(moment: Moment) -> Narration | None:
             narration = sentence_of(event, context)
             if narration is not None:
                 narration = replace(narration, refusal=refusals.position_of(event, context))
-                return _with_other_roles(narration, event, moment)
+                return _with_other_changes(narration, event, moment)
     return None

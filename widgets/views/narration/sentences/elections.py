@@ -12,14 +12,16 @@ from msgspec.structs import replace
 from raftcore.facts.outcomes import step_down_at, win_at
 from raftcore.facts.steps import Step, Timeout
 from raftcore.facts.tallies import arrived_votes, seeks_pre_votes, split_vote, votes
+from raftcore.facts.verdicts import verdict
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import PreVoteReply, TimeoutNow
-from raftcore.vocabulary.messages import RequestVoteReply
+from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
+from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import join_with_and
 from widgets.text.messages import message_name
-from widgets.text.quorums import tally_text
+from widgets.text.quorums import voters_text
 from widgets.views.narration.sentences.moment import EventContext, Narration, about_step
 
 
@@ -33,7 +35,7 @@ def leader_elected(event: events.RoleChanged, context: EventContext) -> Narratio
         text = f"{name} is the only voter and needs no other vote. {text}"
     elif win.votes and (voters := win.votes.counted_voters):
         noun = "vote" if len(voters) == 1 else "votes"
-        text += f", with the {noun} of {join_with_and(voters)}: {tally_text(win.votes.groups)}"
+        text += f", with the {noun} of {join_with_and(voters)}: {voters_text(win.votes)}"
     if miscount := _miscount_text(win.refusers, win.nonvoters):
         text += f". It also counts {miscount}"
     return about_step(f"{text}. §5.2", context.step)
@@ -176,12 +178,35 @@ def _timeouts_text(names: tuple[ServerId, ...]) -> str:
 def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | None:
     if event.candidate == event.server:
         return None
-    text = f"{event.server} votes for {event.candidate} in term {event.term}."
+    text = f"{event.server} votes for {event.candidate} in term {event.term}"
+    if objection := _objection_text(event, context.step):
+        return Narration(f"{text}, although {objection}", (event.server, event.candidate))
+    text += "."
     candidate = context.after.servers.get(event.candidate)
     if candidate and candidate.role is Role.CANDIDATE and candidate.current_term == event.term:
-        count = tally_text(arrived_votes(candidate).groups)
+        count = voters_text(arrived_votes(candidate))
         text += f" A vote counts once it arrives: {candidate.id} has {count} so far."
     return Narration(f"{text} §5.2", (event.server, event.candidate))
+
+
+def _objection_text(vote: events.VoteGranted, step: Step) -> str:
+    """A clause on why Figure 2 refuses this vote, with its section; "" if it allows the vote."""
+    voter = step.before
+    request = step.message
+    if not isinstance(request, RequestVote) or request.candidate_id != vote.candidate:
+        return ""
+    match verdict(voter, request).reason if voter.reports_log else None:
+        case Reason.ALREADY_VOTED:
+            choice = "itself" if voter.voted_for == voter.id else voter.voted_for
+            return f"it has voted for {choice} in this term. §5.2"
+        case Reason.LOG_BEHIND:
+            term, index = voter.log.end
+            their_end = f"with entry {request.last_log_index} of term {request.last_log_term}"
+            return (
+                f"its own log is more up to date: it ends with entry {index} of term {term}, and "
+                f"{vote.candidate}'s {their_end if request.last_log_index else 'is empty'}. §5.4.1"
+            )
+    return ""
 
 
 def vote_split(event: events.MessageDelivered, context: EventContext) -> Narration | None:
@@ -192,7 +217,7 @@ def vote_split(event: events.MessageDelivered, context: EventContext) -> Narrati
     tallies = split_vote(context.after, term)
     if not tallies:
         return None
-    counts = (f"{name} has {tally_text(tally.groups)}" for name, tally in tallies.items())
+    counts = (f"{name} has {voters_text(tally)}" for name, tally in tallies.items())
     text = f"The vote in term {term} is split: {join_with_and(counts)}. Nobody has a majority. §5.2"
     return Narration(text, tuple(tallies))
 
@@ -233,7 +258,7 @@ def _arrival_text(voter: ServerId, candidate: ServerView, is_pre_vote: bool) -> 
         has_arrived = voter in candidate.arrived
     if has_arrived:
         noun = "yes to the pre-vote" if is_pre_vote else "vote"
-        return f"{voter}'s {noun} reaches {candidate.id}: {tally_text(tally.groups)}"
+        return f"{voter}'s {noun} reaches {candidate.id}: {voters_text(tally)}"
     if voter in candidate.replies and is_pre_vote == seeks_pre_votes(candidate):
         return f"{candidate.id} counts {_miscount_text([voter], ())}"
     return f"{candidate.id} counts {_miscount_text((), [voter])}"

@@ -13,6 +13,7 @@ from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 from widgets.text.commands import action_text, command_text, timing_text
 from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
@@ -34,13 +35,22 @@ def crashed(event: events.Crashed, context: EventContext) -> Narration:
     if server.role is Role.LEADER:
         subject += f", the leader of term {server.current_term},"
     if not event.power_loss:
-        text = f"The process of {subject} ends. Its files keep even what is not synced. Figure 2"
-        return Narration(text, (event.server,))
+        text = f"The process of {subject} crashes. Its files keep even what is not synced."
+        return Narration(f"{text} Figure 2", (event.server,))
     if server.disk and server.disk.loses_writes:
         disk_text = "may lose even what was synced"
     else:
         disk_text = "keeps what was synced"
+    if _has_partial_snapshot(server) and context.before.uses("answer_install_snapshot"):
+        disk_text += ". The pieces of the snapshot were only in memory, and are lost"
     return Narration(f"{subject} crashes. Its disk {disk_text}. Figure 2", (event.server,))
+
+
+def _has_partial_snapshot(server: ServerView) -> bool:
+    piece = server.offered
+    if server.node or not isinstance(piece, InstallSnapshot):
+        return False
+    return piece.term == server.current_term and piece.last_included_index > server.commit_index
 
 
 def crashed_together(moment: Moment) -> tuple[ServerId, ...]:
@@ -138,14 +148,23 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     sides = [" ".join(group) for group in (*action.groups, other_servers) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")
-    rule = " Only a majority can elect a leader." if context.after.uses(*ELECTION_RULES) else ""
+    rule = (
+        f" Only {_quorum_text(context)} can elect a leader."
+        if context.after.uses(*ELECTION_RULES)
+        else ""
+    )
     return Narration(f"The network is split: {' | '.join(sides)}.{rule} §5.2")
 
 
 def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
     needs_majority = context.after.uses(*ELECTION_RULES, *COMMIT_RULES)
-    rule = " Only a majority can elect and commit." if needs_majority else ""
+    rule = f" Only {_quorum_text(context)} can elect and commit." if needs_majority else ""
     return Narration(f"{action.describe()}.{rule} §5.2", (action.server,))
+
+
+def _quorum_text(context: EventContext) -> str:
+    is_joint = shown_configuration(context.after).is_joint
+    return "majorities of both the old and the new voters" if is_joint else "a majority"
 
 
 def _healed(action: actions.Heal, context: EventContext) -> Narration:
@@ -247,7 +266,12 @@ def _timed_out(action: actions.TimeOut, context: EventContext) -> Narration:
 
     That happens if the server is waiting for its disk, or is not a voter.
     """
-    return Narration(f"{action.describe()}. §5.2", (action.server,))
+    server = context.server(action.server)
+    is_raft = not server.node and context.before.uses(*ELECTION_RULES)
+    has_reacted = bool(context.later(events.TimerSet, server.id))
+    waits = is_raft and not has_reacted and server.id in server.configuration.all_voters
+    obstacle = f", but {server.id} reacts only after its disk has synced" if waits else ""
+    return Narration(f"{action.describe()}{obstacle}. §5.2", (action.server,))
 
 
 def _paused(action: actions.Pause, context: EventContext) -> Narration:

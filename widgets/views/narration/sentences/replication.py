@@ -8,9 +8,10 @@ states what the messages show under any rule. It says "so" only if the server ru
 
 from collections.abc import Sized
 
-from raftcore.facts.logs import has_same_entry
+from raftcore.facts.logs import has_entry, has_same_entry
 from raftcore.facts.outcomes import Committed, append_at, commit_at, deletion_at
 from raftcore.facts.tallies import Tally, commits_as_raft, confirmations
+from raftcore.facts.verdicts import verdict
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
@@ -29,7 +30,7 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.wording import entries_text, join_with_and
 from widgets.text.commands import command_text
-from widgets.text.quorums import needs_wordings, tally_text
+from widgets.text.quorums import needs_wordings, voters_text
 from widgets.views.narration.sentences.moment import (
     EventContext,
     Narration,
@@ -115,7 +116,7 @@ def _leader_commit_text(
         text = f"{name} {join_with_and([f'commits {entries}', *next_steps])}."
         if not leader.node:  # Another Raft's replies need not say what they confirm.
             last_entry = "it" if len(indexes) == 1 else "the last of them"
-            text += f" Only {tally_text(tally.groups)} confirmed {last_entry}."
+            text += f" Only {voters_text(tally)} confirmed {last_entry}."
         return f"{text} {citation}"
     conjunction = "so" if commits_as_raft(context.before, leader) else "and"
     if commit.earlier_term:
@@ -130,7 +131,10 @@ def _leader_commit_text(
         outcome = f"{entries} and {application}" if has_repeats else entries
         return f"{cause}, from {name}'s own term, {conjunction} {name} commits {outcome}. §5.4.2"
     steps = join_with_and([f"commits {_pronoun(indexes)}", *next_steps])
-    return f"{_confirmation_text(tally, entries)}, {conjunction} {name} {steps}. {citation}"
+    text = f"{_confirmation_text(tally, entries)}, {conjunction} {name} {steps}."
+    if leader.configuration.learners and leader.configuration_index in indexes:
+        return f"{text} Learners are not part of a majority. §6"
+    return f"{text} {citation}"
 
 
 def _indexes_text(indexes: range) -> str:
@@ -157,8 +161,8 @@ def application_text(entries: str, entry_count: int, repeats: list[Index]) -> st
 
 def _confirmation_text(tally: Tally, entries: str) -> str:
     if len(tally.groups) > 1:
-        return f"Both majorities ({tally_text(tally.groups)}) have confirmed {entries}"
-    return f"A majority ({tally_text(tally.groups)}) has confirmed {entries}"
+        return f"Both majorities ({voters_text(tally)}) have confirmed {entries}"
+    return f"A majority ({voters_text(tally)}) has confirmed {entries}"
 
 
 def not_committed(event: events.ProgressChanged, context: EventContext) -> Narration | None:
@@ -192,11 +196,11 @@ def confirmed(event: events.MessageDelivered, context: EventContext) -> Narratio
     if not needs or event.source in confirmations(context.server(leader.id), index).counted_voters:
         return None
     tally = confirmations(leader, index)
-    has_entry = has_same_entry(context.server(event.source).log, leader.log, index)
-    if event.source not in tally.counted_voters or not has_entry:
+    is_stored = has_same_entry(context.server(event.source).log, leader.log, index)
+    if event.source not in tally.counted_voters or not is_stored:
         return None
     arrival = f"{event.source}'s confirmation of entry {index} reaches {leader.id}"
-    text = f"{arrival}: {tally_text(tally.groups)}.{needs} §5.3"
+    text = f"{arrival}: {voters_text(tally)}.{needs} §5.3"
     return Narration(text, (leader.id, event.source), event.id, index)
 
 
@@ -228,9 +232,20 @@ def truncated(event: events.LogTruncated, context: EventContext) -> Narration | 
         return None
     step = deletion.step
     text = f"{event.server} deletes {_indexes_text(deletion.indexes)}"
-    if step.delivery and deletion.is_conflict:
-        text += f": its log conflicts with leader {step.delivery.source}'s"
-    return about_step(f"{text}. §5.3", step, deletion.indexes[0])
+    index = deletion.indexes[0]
+    request = step.message
+    if step.delivery and isinstance(request, AppendEntries):
+        sender = context.server(step.delivery.source)
+        if deletion.is_conflict:
+            term = request.entries[index - request.prev_log_index - 1].term
+            is_current = sender.role is Role.LEADER and has_entry(sender.log, index, term)
+            rival = f"leader {sender.id}'s" if is_current else f"what {sender.id} sent earlier"
+            text += f": its log conflicts with {rival}"
+        elif step.before.reports_log and verdict(step.before, request).reason:
+            text += ", although Figure 2 refuses that AppendEntries"
+        elif not step.before.node:  # Another Raft's message may not show all its entries.
+            text += f", although nothing that {sender.id} sent conflicts with entry {index}"
+    return about_step(f"{text}. §5.3", step, index)
 
 
 def retreated(event: events.ProgressChanged, context: EventContext) -> Narration | None:

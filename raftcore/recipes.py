@@ -18,10 +18,12 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import run_until_view
 from raftcore.staging import RECIPE_SEED, entries_in_flight, led_by_s1, lose_answer
 from raftcore.vocabulary.actions import SetLink
+from raftcore.vocabulary.advice import Catalogue
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
+from raftcore.vocabulary.public import public_function
 
 BEFORE_TIMEOUT_MS = 20.0
 """How long before an election timeout a recipe pauses, so that the viewer sees it coming."""
@@ -48,7 +50,7 @@ class Recipe(Struct, frozen=True):
         return summary(self, "name", "watch")
 
 
-RECIPES: dict[str, Recipe] = {}
+RECIPES: dict[str, Recipe] = Catalogue()
 """All recipes by name. The recipes of a group are next to each other."""
 
 
@@ -58,7 +60,11 @@ def recipe(
     """A decorator that adds a function to RECIPES."""
 
     def add(make_cluster: Callable[[], Cluster]) -> Callable[[], Cluster]:
-        RECIPES[name] = Recipe(name, group, watch, make_cluster)
+        @public_function
+        def cluster() -> Cluster:  # errors name this function, so it has the name that users call
+            return make_cluster()
+
+        RECIPES[name] = Recipe(name, group, watch, cluster)
         return make_cluster
 
     return add

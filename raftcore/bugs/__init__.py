@@ -19,6 +19,7 @@ from raftcore.bugs.sessions import SESSIONS
 from raftcore.bugs.snapshots import SNAPSHOTS
 from raftcore.bugs.storage import STORAGE
 from raftcore.bugs.transfers import TRANSFERS
+from raftcore.vocabulary.advice import Catalogue
 from raftcore.vocabulary.public import public_module
 
 _ALL = (
@@ -39,9 +40,9 @@ def _catalogue_order(bug: PlantedBug) -> tuple[int, str]:
     return int(bug.number.rstrip("abcd")), bug.number
 
 
-PLANTED_BUGS: Mapping[str, PlantedBug] = {
-    bug.number: bug for bug in sorted(_ALL, key=_catalogue_order)
-}
+PLANTED_BUGS: Mapping[str, PlantedBug] = Catalogue(
+    {bug.number: bug for bug in sorted(_ALL, key=_catalogue_order)}
+)
 """All planted bugs by their numbers, in the order of the catalogue."""
 
 __all__ = ["PLANTED_BUGS", "PlantedBug"]

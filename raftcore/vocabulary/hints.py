@@ -105,6 +105,17 @@ HINTS = {
         "widgets.LivePlot(cluster)": "plot show draw visualize",
     },
     "Config()": {"raftcore.Cluster(size=3, seed=7)": "size seed servers"},
+    "by_hand()": {
+        'cluster.time_out("S1")  # afterwards, to start an election': "leader candidate",
+        'raftcore.Cluster(3, logs=dict(S1="1", S2="1", S3=""), term=7, config=raftcore.FIGURE_2)': (
+            "config term seed"
+        ),
+    },
+    "cluster()": {
+        "raftcore.Cluster(fast_backtracking=False)  # your own; a recipe's settings are fixed": (
+            "config fast_backtracking no_op pre_vote rules"
+        )
+    },
     "cut()": {'cluster.set_link("S1", "S2", up=False)': "one_way directed bidirectional"},
     "crash()": {'cluster.crash("S1")': "server name id"},
     "restart()": {
@@ -156,6 +167,8 @@ HINTS = {
         "cluster.recording.leaderships": "terms leader_changes",
         "cluster.totals": "summary describe stats",
         "cluster.recording.entries": "commits",
+        'cluster.recording.messages.dropna(subset="vote")': "votes voters ballots",
+        "cluster.recording.progress": "next_index match_index",
         "figures.timeline(cluster.recording)  # from widgets import figures": "plot timeline",
         "widgets.Replay(cluster.recording)": "replay play show",
         "study.availability(cluster.recording)  # from raftcore import study": "availability",
@@ -195,5 +208,6 @@ NEIGHBOURS = {
 MAIN_NAMES = {
     "Cluster": "client, servers, leader, run_for, crash, restart, partition, heal, recording",
     "Cluster()": "size, seed, rules, commands, election_timeout_ms, heartbeat_ms, delay_ms, loss",
+    "by_hand()": "logs, senders, rules, no_op, client_sessions, fast_backtracking",
 }
 """What to offer when nothing fits, and there are too many names to list."""

@@ -11,6 +11,7 @@ import pytest
 import raftcore
 import widgets
 from raftcore import Cluster, Config, ConfigError, Rules, Store, checks, study
+from raftcore.bugs import PLANTED_BUGS
 from raftcore.vocabulary.hints import HINTS, MAIN_NAMES, NEIGHBOURS
 from raftcore.vocabulary.read_only import WRITING_METHODS
 from widgets import figures
@@ -68,6 +69,7 @@ def objects(lab: widgets.Lab) -> Namespace:
         | {f"{name}()": getattr(cluster, name) for name in dir(cluster)}
         | {"raftcore": raftcore, "widgets": widgets}
         | {"Cluster()": Cluster, "Config()": Config, "Lab()": widgets.Lab}
+        | {"by_hand()": raftcore.by_hand, "cluster()": raftcore.RECIPES["Figure 7"].cluster}
         | {"set()": variables["client"].set}
     )
 
@@ -132,7 +134,7 @@ def test_whatever_is_suggested_for_any_guess_exists(owner: str, lab: widgets.Lab
     value = objects(lab)[owner]
     variables = namespace(lab)
     real_names = set(inspect.signature(value).parameters if owner.endswith("()") else dir(value))
-    if owner in ("Cluster()", "Config()", "set_config()"):
+    if owner in ("Cluster()", "Config()", "set_config()", "by_hand()"):
         real_names |= set(Config.__struct_fields__)
     calls = {call for hints in HINTS.values() for call in hints if call not in HINTS[""]}
     # `dir` leaves out submodules, and members for our own use.
@@ -167,3 +169,13 @@ def test_every_path_leads_to_the_neighbour(lab: widgets.Lab):
 def test_the_main_names_exist():
     assert set(MAIN_NAMES["Cluster"].split(", ")) <= set(dir(Cluster()))
     assert set(MAIN_NAMES["Cluster()"].split(", ")) <= CLUSTER_KEYWORDS
+    keywords = {*inspect.signature(raftcore.by_hand).parameters, *Config.__struct_fields__}
+    assert set(MAIN_NAMES["by_hand()"].split(", ")) <= keywords
+
+
+def test_a_recipe_in_lower_case_or_a_bug_as_a_number_is_answered_with_its_name():
+    guesses = [(raftcore.RECIPES, name.lower(), name) for name in raftcore.RECIPES]
+    guesses += [(PLANTED_BUGS, int(name), name) for name in PLANTED_BUGS if name.isdigit()]
+    for catalogue, guess, name in guesses:
+        with pytest.raises(KeyError, match=f"did you mean '{name}'"):
+            catalogue[guess]

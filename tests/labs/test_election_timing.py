@@ -67,7 +67,7 @@ def test_with_timeouts_of_seconds_a_crash_costs_about_two():
 def test_downtime_follows_the_timeout(names):
     mean = names["lower"].mean()
     assert mean["12 to 24"] == pytest.approx(30, abs=5)
-    assert names["lower"]["12 to 24"].median() == pytest.approx(30, abs=10)
+    assert names["lower"]["12 to 24"].median() == pytest.approx(20, abs=3)
     assert mean["150 to 300"] == pytest.approx(175, abs=10)
     assert mean.is_monotonic_increasing
 

@@ -35,6 +35,9 @@ def test_the_timeouts_and_delays_are_those_in_the_text():
 
 def test_a_majority_of_the_running_servers_is_explained_as_that_mistake():
     prediction = Prediction("How many votes does the next leader need?", cluster_of(LAB, 3))
+    assert prediction.question.in_words
+    assert "Lab(" not in experiment(LAB, 3), "its ring would state the majority"
+    assert prediction.answer.facts == Mentions("5 voters … 3 are running")
     prediction.commit(2)
     assert "3 running servers" in prediction.verdict
 
@@ -70,7 +73,7 @@ def test_one_of_three_candidates_wins():
 
 
 def test_three_of_five_servers_elect_a_leader_but_not_two():
-    cluster = cluster_of(LAB, 3)
+    cluster = cluster_of(LAB, 4)
     cluster.run_for(300)
     assert elections(cluster)[-1] == ("S5", 3, "S5")
     cluster.crash("S5")
@@ -82,7 +85,7 @@ def test_three_of_five_servers_elect_a_leader_but_not_two():
 
 
 def test_the_vote_is_split_once():
-    cluster = cluster_of(LAB, 4)
+    cluster = cluster_of(LAB, 5)
     cluster.run_for(400)
     assert elections(cluster) == [("S4 S3 S5", 2, ""), ("S4", 3, "S4")]
     counted = cluster.recording.events.query("kind == 'VoteCounted' and term == 1")
@@ -90,7 +93,7 @@ def test_the_vote_is_split_once():
 
 
 def test_clusters_with_equal_timeouts_elect_nobody(capsys):
-    cluster_of(LAB, 5)
+    cluster_of(LAB, 6)
     counts = [int(line.split(": ")[1].split()[0]) for line in capsys.readouterr().out.splitlines()]
     assert counts[0] == 0 < counts[1] < counts[2] == 20
 
@@ -105,7 +108,7 @@ def test_the_steps_show_the_first_candidate_and_its_three_votes():
 
 
 def test_the_last_two_servers_try_in_vain_until_a_third_returns():
-    student = Student(experiment(LAB, 3))
+    student = Student(experiment(LAB, 4))
     student.play_until(lambda: student.leaders)
     assert student.sentence == Mentions("S5 leads term 2 … S1, S4 and S5 … 3 of 5")
     student.click("Crash", server="S5")
@@ -118,7 +121,7 @@ def test_the_last_two_servers_try_in_vain_until_a_third_returns():
 
 
 def test_the_steps_show_that_a_timer_ends_the_split_vote():
-    student = Student(experiment(LAB, 4))
+    student = Student(experiment(LAB, 5))
     sentences = student.step_until(lambda: student.leaders)
     assert Mentions("S4 … timer runs out … term 2") in sentences
     assert sentences[-1] == Mentions("S4 leads term 2")
@@ -134,7 +137,7 @@ def test_the_steps_show_the_deciding_votes_and_a_candidate_that_refuses_another(
 
 
 def test_the_steps_show_how_an_old_leader_is_refused_and_steps_down():
-    student = Student(experiment(LAB, 6))
+    student = Student(experiment(LAB, 7))
     student.click("Heal")
     assert student.leaders == {"S2": 1, "S5": 2}
     sentences = student.step_until(lambda: len(student.leaders) == 1)
@@ -153,7 +156,7 @@ def test_the_first_two_challenges_use_no_extension():
 
 @on_any_machine
 def test_with_half_of_the_votes_the_lab_stops_with_two_leaders(slice_ms: float):
-    student = Student(experiment(LAB, 7), slice_ms)
+    student = Student(experiment(LAB, 8), slice_ms)
     student.play_to_stop_with(lambda: len(student.leaders) == 2)
     assert student.leaders == {"S1": 1, "S2": 1}
     assert student.sentence == Mentions("Election Safety … S1 and S2 … term 1")
@@ -161,6 +164,6 @@ def test_with_half_of_the_votes_the_lab_stops_with_two_leaders(slice_ms: float):
 
 
 def test_the_repaired_rule_elects_one_leader_without_a_stop():
-    student = Student(experiment(LAB, 7).replace(">=", ">"))
+    student = Student(experiment(LAB, 8).replace(">=", ">"))
     student.play_for(600)
     assert len(student.leaders) == 1

@@ -1,5 +1,6 @@
 """What lab 05 says about its clusters, after what it asks the student to do."""
 
+import pytest
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment
 from helpers.raft_network import terms_of
@@ -229,8 +230,9 @@ def test_the_band_tells_when_the_entries_of_figure_8_are_committed():
     assert band(student) == ["committed"]
 
 
-@on_any_machine
+@pytest.mark.parametrize("slice_ms", [1.0, 5.0, 13.0, 20.0, 50.0, 400.0])
 def test_counting_copies_of_old_entries_breaks_the_state_machines(slice_ms: float):
+    """The lab stops at the end of a slice, so at a higher speed S1 leads on for longer."""
     student = Student(experiment(LAB, 5), slice_ms)
     student.click("TimeOut", server="S1")
     student.play_to_stop()
@@ -239,10 +241,11 @@ def test_counting_copies_of_old_entries_breaks_the_state_machines(slice_ms: floa
     student.click("Crash", server="S1")
     student.click("Heal")
     student.click("TimeOut", server="S5")
-    student.click("TimeOut", server="S5")
-    student.play_to_stop_with(lambda: student.view.servers["S5"].commit_index)
-    assert student.sentence == Mentions("State Machine Safety … S5 … SET x2 3 … S1 … SET x2 2")
-    assert (student.logs["S1"], student.logs["S5"]) == ("1 2 4", "1 3 5")
+    student.play_to_stop_with(lambda: student.view.servers["S5"].commit_index == 2)
+    assert "State Machine Safety" in student.violated
+    if slice_ms <= 5:  # a longer slice includes S5's election, and stops with that violation
+        assert student.sentence == Mentions("State Machine Safety … S5 … SET x2 3 … S1 … SET x2 2")
+    assert (student.logs["S1"], student.logs["S5"]) == ("1 2", "1 3")
     assert student.values("x2")[-1] == "3"
 
 

@@ -247,7 +247,7 @@ class MonotonicTerm(Invariant):
         sentence = (
             f"{server.id} restarted with a wiped disk, and went back from term "
             f"{server.synced_term} to term {term}. Raft assumes stable storage: remove "
-            "such a server, and add a new one with create_server"
+            "such a server, and add a new one with add_server"
         )
         return self.violation(
             position, event, sentence, (server.id,), server.synced_at, server.wiped_at

@@ -67,7 +67,7 @@ APPLICATIONS = (
         name="Expired on arrival",
         goal=(
             "ACQUIRE takes a lock that expires in 500 ms, and returns a number, the token. "
-            "Make C1 get one after C2 has a higher one."
+            "Delay C1's token, so that it arrives after C2 has received a higher one."
         ),
         start=start_with_lock,
         allowed=(Submit, DropMessage),

@@ -193,7 +193,7 @@ ACTION_NAMES: Mapping[type[Action], str] = {
     TransferLeadership: "Make leader",
     SetLink: "Cut or change a link",
     SetConfig: "change the Timing (under Panels, Links)",
-    SetTimers: "Align or Spread the timers (under More …, Clock)",
+    SetTimers: "Align or Spread the timers (click a server, More …, Clock)",
     SetClockRate: "change a Clock (under More …)",
     SetDisk: "change a Disk (under More …)",
     ChangeMembership: "change the Members (under More …)",

@@ -168,8 +168,8 @@ TIMING = (
     ChallengeSpec(
         name="Fast failover",
         goal=(
-            "Get a new leader less than 150 ms after the old one crashes. With pre-vote, an "
-            "election takes two round trips."
+            "Get a new leader less than 150 ms after the old one crashes. An election takes "
+            "two round trips here: a server first asks who would vote for it (pre-vote)."
         ),
         start=lambda seed: cluster_with_leader(seed, config=PRODUCTION),
         allowed=(SetConfig, Crash),

@@ -2,7 +2,7 @@
 
 export const PREDICTION = {
   title: "Predict",
-  titleWithPicture: "Predict: about the cluster above, not the lab's",
+  titleWithPicture: "Predict: about the cluster pictured above",
   student: (/** @type {string} */ id) => `id: ${id}`,
   answer: "Answer",
   show: "Show it",

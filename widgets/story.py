@@ -108,7 +108,7 @@ class Story:
                 f"step={short_repr(step)} must be a whole number from 1 to {len(self.steps)}"
             )
         story = StoryProgress(self.title, self.steps, index=number - 1)
-        return StoryLab(self.run, story, play=number == 1)
+        return StoryLab(self.run, story, play=False)
 
     def to_html(self, path: str | Path, *, links: Sequence[str] | None = None) -> None:
         """Export the story as one HTML page, which needs no kernel, server or network.

@@ -67,10 +67,17 @@ def test_next_plays_to_the_moment_of_the_step_and_back_jumps(cluster: Cluster, a
         assert (lab.shown_ms, lab.playing) == (100, False)
 
 
+@pytest.mark.parametrize("number", [1, 2, 3])
+def test_a_story_opens_at_the_moment_of_its_caption(cluster: Cluster, number: int):
+    with Story("A crash", cluster, STEPS).lab(number) as lab:
+        assert (lab.shown_ms, lab.playing) == (STEPS[number - 1].at_ms, False)
+
+
 @pytest.mark.parametrize("at_ms", [399.9999999999999, 900.0000000000001])
 def test_it_arrives_at_a_step_despite_a_rounding_error(cluster: Cluster, at_ms: float):
     with Story("A crash", cluster, [Step(at_ms, "S2 is down.")]).lab() as lab:
         player = Player.of(cluster)
+        handle_command(player, {"type": "GoToStep", "index": 0, "play": True})
         play(player)
         assert (lab.shown_ms, lab.playing) == (round(at_ms), False)
         assert has_arrived(Frame(view=player.playhead.view, lab=LabState(story=player.story)))
@@ -81,6 +88,7 @@ def test_a_violation_does_not_stop_the_way_to_a_step():
     broken.run_for(100)
     assert broken.violations
     with Story("A bug", broken, [Step(broken.now_ms, "Broken.")]).lab() as lab:
+        handle_command(Player.of(broken), {"type": "GoToStep", "index": 0, "play": True})
         play(Player.of(broken))
         assert lab.shown_ms == broken.now_ms
 

@@ -758,7 +758,12 @@ class Player:
             first_difference=playhead.first_difference(moments),
             why=self.why,
             settings=settings_text(
-                [unusual_settings(it.view, is_live=it.branch.seed is None) for it in moments]
+                [
+                    unusual_settings(
+                        it.view, is_live=it.branch.seed is None, compared=other.view.config
+                    )
+                    for it, other in zip(moments, reversed(moments), strict=True)
+                ]
             ),
         )
 

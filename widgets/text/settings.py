@@ -16,6 +16,7 @@ PAPER_CONFIGS = (FIGURE_2, Config())
 
 SPELLINGS = {"pre_vote": "pre-vote", "check_quorum": "check-quorum", "no_op": "no-op"}
 UNITS = {"ms": " ms", "mbps": " Mbit/s"}
+TIMING = {"election_timeout_ms", "heartbeat_ms", *SIMULATED_ONLY}
 
 
 def settings_text(runs: Sequence[tuple[str, ...]]) -> str:
@@ -31,20 +32,33 @@ def settings_text(runs: Sequence[tuple[str, ...]]) -> str:
     return "; ".join(f"{side}: {', '.join(texts)}" for side, texts in groups.items() if texts)
 
 
-def unusual_settings(view: ClusterView, *, is_live: bool = False) -> tuple[str, ...]:
-    """A text for each setting. The switches come first, since they change the algorithm."""
-    return _unusual_settings(view.config, view.known, is_live)
+def unusual_settings(
+    view: ClusterView, *, is_live: bool = False, compared: Config | None = None
+) -> tuple[str, ...]:
+    """A text for each setting. The switches come first, and timers, network and disks last.
+
+    A setting that the paper has in two forms is named if the `compared` run has the other form.
+    """
+    return _unusual_settings(view.config, compared or view.config, view.known, is_live)
 
 
 @lru_cache(maxsize=8)
-def _unusual_settings(config: Config, known: Facts, is_live: bool) -> tuple[str, ...]:
+def _unusual_settings(
+    config: Config, compared: Config, known: Facts, is_live: bool
+) -> tuple[str, ...]:
+    def is_unusual(name: str, value: object) -> bool:
+        usual_values = [getattr(paper, name) for paper in PAPER_CONFIGS]
+        other = getattr(compared, name)
+        return value not in usual_values or (other != value and other in usual_values)
+
     settings = {
         name: value
         for name, value in asdict(config).items()
-        if all(value != getattr(paper, name) for paper in PAPER_CONFIGS)
-        and _has_effect(name, known, is_live)
+        if is_unusual(name, value) and _has_effect(name, known, is_live)
     }
-    names = sorted(settings, key=lambda name: not isinstance(settings[name], bool))
+    names = sorted(
+        settings, key=lambda name: (not isinstance(settings[name], bool), name in TIMING)
+    )
     return tuple(_setting_text(name, settings[name]) for name in names)
 
 
@@ -62,6 +76,8 @@ def _setting_text(name: str, value: object) -> str:
     match value:
         case bool():
             return label if value else f"{label} off"
+        case None if name == "snapshot_every":
+            return "no snapshots"
         case ReadMode():
             return f"{value} {label}"
         case int() | float():

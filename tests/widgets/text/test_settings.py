@@ -101,6 +101,20 @@ def test_of_two_runs_the_differences_come_first():
         assert toolbar_settings(lab) == "left: pre-vote; right: check-quorum; both: loss 0.1"
 
 
+@pytest.mark.parametrize("name", asdict(Config()))
+def test_two_runs_have_different_texts_exactly_if_a_setting_differs(name: str):
+    value = getattr(FIGURE_2, name)
+    with Lab(Cluster(), playing=False) as lab:
+        lab.compare(Cluster(config=Config().replace(**{name: value})))
+        text = toolbar_settings(lab)
+    assert ("left: " in text and "right: " in text) == (value != getattr(Config(), name))
+
+
+def test_what_changes_the_algorithm_comes_before_the_timing():
+    cluster = Cluster(election_timeout_ms=(200, 400), delay_ms=15, session_timeout_ms=500)
+    assert unusual_settings(cluster.view)[0] == "session timeout 500 ms"
+
+
 @pytest.mark.parametrize("seed", range(20))
 def test_another_raft_may_ignore_its_settings_so_only_network_and_disks_are_named(seed: int):
     names = random_names(seed)

@@ -89,8 +89,9 @@ def test_the_timing_is_in_reach_and_says_why_it_stops(notebook: Page):
     assert timeout.bounding_box()["y"] < lab.locator(".rl-matrix").bounding_box()["y"]
     timeout.fill("20")
     timeout.press("Enter")
-    expect(lab.locator(".rl-refusal")).to_contain_text("longer than the heartbeat")
+    expect(lab.locator(".rl-limit")).to_contain_text("longer than the heartbeat")
     expect(timeout).to_have_value("51", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-dials .rl-alarming")).to_be_in_viewport(ratio=0.99)
     expect(lab.locator(".rl-challenge")).to_contain_text("Actions used: 1", timeout=LIMIT_MS)
     lab.locator(".rl-command .rl-field input").press("Enter")
     expect(lab.locator(".rl-refusal")).to_have_text(NOT_ALLOWED)

@@ -1,6 +1,6 @@
 // The dials: latency, loss and timeouts of the whole cluster, which change while it runs.
 
-import { explainRefusal, html, setAttributes, setAvailability } from "../../js/nodes.js";
+import { html, setAttributes, setAvailability } from "../../js/nodes.js";
 import { REFUSALS } from "../ring/menu_texts.js";
 import { DIAL_LIMITS, DIALS } from "./texts.js";
 
@@ -79,8 +79,9 @@ export const DIAL_FIELDS = {
 /**
  * A slider, and a box for the same number.
  * @param {keyof typeof DIAL_FIELDS} name @param {Send} send
+ * @param {HTMLElement} limit Says why the latest number was not taken as it is.
  */
-function makeDial(name, send) {
+function makeDial(name, send, limit) {
   const dial = DIAL_FIELDS[name];
   const { label, about } = DIALS[name];
   /** @type {TimingState} */
@@ -106,7 +107,7 @@ function makeDial(name, send) {
     const fields = dial.change(input.valueAsNumber, timing);
     send({ type: "SetConfig", ...fields });
     const isStopped = dial.read({ ...timing, ...fields }) !== input.valueAsNumber;
-    if (isStopped && name in DIAL_LIMITS) explainRefusal(node, DIAL_LIMITS[name]);
+    setAttributes(limit, { text: isStopped ? (DIAL_LIMITS[name] ?? "") : "" });
     showValue(); // Show the old value until the cluster has accepted the new one.
   }
 
@@ -134,12 +135,14 @@ export function makeDials(send) {
   /** @type {TimingState} */
   let timing;
   const names = /** @type {(keyof typeof DIAL_FIELDS)[]} */ (Object.keys(DIAL_FIELDS));
-  const dials = names.map((name) => makeDial(name, send));
+  const limit = html("p", { class: "rl-limit", role: "status" });
+  const dials = names.map((name) => makeDial(name, send, limit));
   const text = html("p", { role: "status" });
   const node = html(
     "div",
     { class: "rl-dials", role: "group", "aria-label": DIALS.group },
     ...dials.map((dial) => dial.node),
+    limit,
     text,
   );
 

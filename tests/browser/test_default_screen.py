@@ -83,19 +83,6 @@ def test_a_toast_covers_neither_a_sentence_nor_a_button(notebook: Page):
     )
 
 
-def test_the_toast_of_a_violation_leaves_the_plot_visible(notebook: Page):
-    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
-    opened(
-        notebook,
-        "from raftcore.bugs import PLANTED_BUGS\nfrom widgets import Lab",
-        "lab = Lab(PLANTED_BUGS['3'].reproduce()).dock()",
-    )
-    expect(notebook.locator(".rl-row-text:visible")).to_contain_text("Vote Once", timeout=LIMIT_MS)
-    toast = notebook.locator(".rl-notice").bounding_box()
-    plot = notebook.locator(".rl-commit-track").bounding_box()
-    assert toast["y"] > plot["y"] + plot["height"]
-
-
 @pytest.mark.parametrize("cell", ["lab.dock()", "lab.layout.width = '600px'; lab"])
 def test_maximise_fills_the_window_until_escape(notebook: Page, cell: str):
     imports = "from raftcore import Cluster\nfrom widgets import Lab"

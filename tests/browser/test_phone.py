@@ -38,10 +38,7 @@ def test_the_lab_works_on_a_phone(phone: Page) -> None:
     expect(server(phone, first)).not_to_have_attribute(
         "aria-label", re.compile("crashed"), timeout=LIMIT_MS
     )
-    toast, status = (
-        phone.locator(part).bounding_box() or {} for part in (".rl-note", ".rl-status .rl-line")
-    )
-    assert toast["y"] >= status["y"] + status["height"], "a notice covers the state of the cluster"
+    expect(phone.locator(".rl-status .rl-line .rl-note")).to_be_visible(timeout=LIMIT_MS)
 
     for title in phone.locator(".rl-lab [data-tab]").evaluate_all(
         "(tabs) => tabs.map((tab) => tab.dataset.tab)"

@@ -4,10 +4,11 @@ import random
 import re
 import string
 
-import pytest
+from helpers.paths import ROOT
 from playwright.sync_api import Locator, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, open_tab, opened, submit
+from browser.notebook_page import put
 
 IMPORTS = "from raftcore import Cluster\nfrom widgets import Lab\n"
 
@@ -27,19 +28,48 @@ def are_apart(first: Locator, second: Locator) -> bool:
     )
 
 
-@pytest.mark.parametrize("views", [None, ["ring", "logs", "stores"]])
-def test_a_long_violation_leaves_the_logs_and_the_stores_in_sight(notebook: Page, views):
+def views_of_the_labs() -> list[str]:
+    """Each value of `views` in the notebooks, as Python source."""
+    texts = (path.read_text(encoding="utf-8") for path in (ROOT / "labs").glob("*.ipynb"))
+    lists = {found for text in texts for found in re.findall(r"views ?= ?(\[.*?\])", text)}
+    return ["None", *sorted(found.replace("\\", "") for found in lists)]
+
+
+def expect_no_view_covered(lab: Page, text: str) -> None:
+    boxes = lab.locator(".rl-status :is(.rl-toast, .rl-row-text):visible")
+    expect(boxes.filter(has_text=text).first).to_be_visible(timeout=LIMIT_MS)
+    for box in boxes.all():
+        assert are_apart(box, lab.locator(".rl-lab-runs")), box.inner_text()
+
+
+def test_no_violation_or_note_covers_the_views_of_any_lab(notebook: Page):
+    lab = docked(notebook, "from raftcore.bugs import PLANTED_BUGS\nLab(Cluster()).dock()")
+    choices = views_of_the_labs()
+    assert len(choices) > 4
+    for views in choices:
+        put(notebook, f"Lab(PLANTED_BUGS['3'].reproduce(), views={views}).dock()")
+        expect_no_view_covered(lab, "is violated")
+        expect(lab.locator(".rl-state")).to_have_attribute("aria-live", "polite")
+        button(lab, "undo").click()
+        expect_no_view_covered(lab, "Taken back")
+        lab.keyboard.press("c")
+        expect_no_view_covered(lab, "select a server first")
+
+
+def test_a_long_violation_can_be_read_in_full(notebook: Page):
     lab = docked(
         notebook,
         "import time\n"
         "def stamp(store, key: str): store[key] = time.perf_counter()\n"
         "cluster = Cluster(size=3, seed=1, commands=[stamp])\n"
         "cluster.submit('STAMP login')\ncluster.run_for(1_000)\n"
-        f"Lab(cluster, views={views}).dock()",
+        "Lab(cluster).dock()",
     )
-    expect(lab.locator(".rl-notice-text")).to_be_visible(timeout=LIMIT_MS)
-    for view in (".rl-lab-logs", ".rl-lab-stores"):
-        assert are_apart(lab.locator(".rl-notice"), lab.locator(view))
+    expect_no_view_covered(lab, "is violated")
+    violation = lab.locator(".rl-state").text_content()
+    assert violation
+    lab.locator(".rl-status .rl-read-all").click()
+    expect(lab.locator(".rl-status .rl-detail:popover-open")).to_have_text(violation)
 
 
 def test_the_note_after_undo_leaves_the_open_list_in_sight(notebook: Page):

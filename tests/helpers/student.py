@@ -70,7 +70,7 @@ class Student:
         """
         self._player.publish()
         status = self._state_of(StatusLine)
-        if status["notice_summary"]:
+        if status["is_violation"]:
             return str(status["notice"])
         return str(self._state_of(NarrationLine)["text"] or status["text"])
 

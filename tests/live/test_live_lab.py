@@ -14,6 +14,7 @@ from raftcore.vocabulary.errors import ControlError
 from widgets import Lab, PlaybackBar, Replay
 from widgets.page.html_export import page_html
 from widgets.play.player_commands import handle_command
+from widgets.views.status.status_line import StatusLine
 
 
 @pytest.mark.slow
@@ -32,6 +33,10 @@ def test_a_lab_drives_a_live_cluster_and_shows_its_past(cluster: LiveCluster):
 
         lab.pause()
         paused_ms = player.playhead.shown_ms
+        status = StatusLine(cluster)
+        assert status.state["past"]
+        assert status.state["text"].startswith(f"Paused at {paused_ms:,.0f} ms: ")
+        status.close()
         handle_command(player, {"type": "Restart", "server": first})
         assert cluster.is_running(first)
         assert player.playhead.shown_ms > paused_ms

@@ -136,7 +136,7 @@ def test_a_violation_is_stated_once_by_the_notice_and_then_by_the_narration():
         assert line.state["text"].startswith(f"{first.property} is violated ({first.section}): ")
 
 
-def test_the_toast_names_each_violated_property_once():
+def test_a_violation_is_the_sentence_of_the_lab():
     def grant_every_vote(me, ask):
         me.voted_for = None
         return Rules().answer_request_vote(me, ask)
@@ -146,5 +146,6 @@ def test_the_toast_names_each_violated_property_once():
     cluster.time_out("S2")
     cluster.run_until(lambda cluster: len(cluster.view.leaders) == 2)
     with Lab(cluster, playing=False):
-        summary = StatusLine(cluster).state["notice_summary"]
-    assert summary.count("Vote Once") == summary.count("Election Safety") == 1
+        state = StatusLine(cluster).state
+    assert state["is_violation"]
+    assert " is violated" in state["notice"]

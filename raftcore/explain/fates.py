@@ -133,7 +133,7 @@ def fate_wordings(view: ClusterView, server: ServerId, index: Index) -> list[str
         case Fate.WILL_BE_OVERWRITTEN:
             return [*_overwritten_texts(view, holder, index), f"{server} will lose entry {index}."]
         case Fate.LOST:
-            return [f"{server}'s entry {index} was committed, but the cluster has lost it."]
+            return [f"{server}'s entry {index} was committed, but the cluster went on without it."]
         case Fate.SKIPPED:
             return [_skipped_text(view, holder, index), f"Entry {index} was skipped as a repeat."]
 
@@ -251,18 +251,23 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
     term = holder.log.term_at(index)
     rival = _strongest_rival(view, index, term)
     # Without a rival, every later leader may be bound to have the entry already.
-    opening = f"{holder.id}'s entry {index} is not {'safe' if rival else 'committed'} yet"
+    name = f"{holder.id}'s entry {index}"
+    lack = "lacks it"
+    if rival and holds(rival.log, index):
+        name += f" of term {term}"
+        lack = f"has one of term {rival.log.term_at(index)}"
+    opening = f"{name} is not {'safe' if rival else 'committed'} yet"
     if may_have_lost(holder, index):
         # the view does not say whether the power failed or only the process ended
         reasons = ["it was not synced"]
     elif rival is None:
         reasons = [f"no quorum has saved it during term {term}"]
     elif _is_new_leader(view, rival, term):
-        reasons = [f"{rival.id}, the new leader, lacks it"]
+        reasons = [f"{rival.id}, the new leader, {lack}"]
     else:
         condition = _winning_condition(view, rival)
         reasons = [
-            f"{rival.id} lacks it, and could overwrite it {condition}",
+            f"{rival.id} {lack}, and could overwrite it {condition}",
             f"{rival.id} could overwrite it {condition}",
             f"{rival.id} could overwrite it",
         ]

@@ -16,6 +16,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.reasons import Reason
 
+VOTE_COUNT_RULES = ("start_election", "handle_request_vote_reply", "is_quorum")
 COMMIT_RULES = ("advance_commit_index", "handle_append_entries_reply", "is_quorum")
 
 
@@ -134,6 +135,11 @@ def votes(candidate: ServerView) -> Votes:
         refused=refused,
         arrived_refusals={name: refused[name] for name in refused if name in candidate.replies},
     )
+
+
+def wins_as_raft(view: ClusterView, candidate: ServerView) -> bool:
+    """Whether the candidate is known to win exactly when the votes of a majority have arrived."""
+    return not candidate.node and view.uses(*VOTE_COUNT_RULES)
 
 
 def split_vote(view: ClusterView, term: Term) -> dict[ServerId, Tally]:

@@ -31,7 +31,14 @@ from raftcore.facts.reach import (
     reaches,
     true_followers,
 )
-from raftcore.facts.tallies import Tally, commits_as_raft, seeks_pre_votes, tally, votes
+from raftcore.facts.tallies import (
+    Tally,
+    commits_as_raft,
+    seeks_pre_votes,
+    tally,
+    votes,
+    wins_as_raft,
+)
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum
@@ -145,8 +152,8 @@ def _ability_text(view: ClusterView, leader: ServerView) -> str:
 
 
 def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
-    """Whether a running leader can't commit. With a replaced `is_quorum`, that is unknown."""
-    if leader.paused or not view.uses("is_quorum"):
+    """Whether a running leader can't commit. With a custom commit rule, that is unknown."""
+    if leader.paused or not (leader.node or commits_as_raft(view, leader)):
         return False
     return not can_commit(view, leader) and not may_commit_late(view, leader)
 
@@ -295,7 +302,7 @@ def election_text(view: ClusterView) -> str:
     rivals = [server for server in candidates if server.current_term == term]
     names = join_with_and(server.id for server in rivals)
     if len(rivals) == 1:
-        return f"{names} is a candidate in term {term}, with {_votes_text(rivals[0])}."
+        return f"{names} is a candidate in term {term}, with {_votes_text(view, rivals[0])}."
     if rivals:  # name no winner, since the exercises ask for it
         return f"{names} are competing for votes in term {term}."
     pre_candidates = [server.id for server in contenders]
@@ -306,13 +313,15 @@ def election_text(view: ClusterView) -> str:
     return _next_timeout_text(view)
 
 
-def _votes_text(candidate: ServerView) -> str:
+def _votes_text(view: ClusterView, candidate: ServerView) -> str:
     arrived = votes(candidate).arrived
     if len(arrived.groups) > 1:
         return f"the votes of {_joint_voters_text(arrived)}"
     [group] = arrived.groups
     if group.is_met:
         return "the votes of a majority"
+    if not wins_as_raft(view, candidate):
+        return counted(len(group.counted_voters), "vote")
     return f"{len(group.counted_voters)} of the {counted(group.majority, 'vote')} it needs"
 
 

@@ -147,11 +147,17 @@ def cell_text(command: Command | Configuration | None) -> tuple[str, str]:
 def cell_key(command: Command | Configuration | None) -> str:
     """What a narrow cell shows of a command: its whole key, or the name of a custom command.
 
+    Of a configuration it shows the voters, unless it is joint or has learners.
+
     >>> cell_key(Set("city", "Oslo")), cell_key(Call("PAY", ("ada", "30"))), cell_key(None)
     ('city', 'PAY', '')
     """
     if isinstance(command, KeyCommand):
         return key_text(command.key, None)
+    if isinstance(command, Configuration):
+        if command.is_joint:
+            return "joint"
+        return "learner" if command.learners else server_ranges(command.voters)
     return command.name if isinstance(command, Call) else ""
 
 
@@ -163,7 +169,8 @@ def _write_cell_text(command: Set | Append | Cas) -> tuple[str, str]:
         _, new_value = line_text(Set(command.key, command.value))
         return f"{key}: ", f"{value.removesuffix(new_value).rstrip()}→{new_value}"
     operator = "=" if isinstance(command, Set) else "+="
-    return f"{key}{operator}", value
+    looks_like_operator = value.startswith(("+", "="))
+    return f"{key}{operator}", f'"{value}"' if looks_like_operator else value
 
 
 def line_text(command: Command | Configuration | None) -> tuple[str, str]:

@@ -15,7 +15,7 @@ from raftcore.facts.reach import (
     reachable_voters,
     true_followers,
 )
-from raftcore.facts.tallies import Quorum, Tally, seeks_pre_votes, tally, votes
+from raftcore.facts.tallies import Quorum, Tally, seeks_pre_votes, tally, votes, wins_as_raft
 from raftcore.trace.view import ClusterView, ServerView, confirmed_indexes
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.membership import Configuration
@@ -73,10 +73,16 @@ def current_quorums(view: ClusterView) -> list[QuorumCaption]:
     """
     if leader := view.latest_leader:
         return [_caption(group, f"support {leader.id}") for group in _support(view, leader).groups]
-    candidates = [server for server in view.servers.values() if server.role is Role.CANDIDATE]
+    # A candidate with an outdated configuration counts other voters than the cluster does.
+    voter_groups = view.configuration.voter_groups
+    candidates = [
+        server
+        for server in view.servers.values()
+        if server.role is Role.CANDIDATE and server.configuration.voter_groups == voter_groups
+    ]
     if candidates:
         candidate = max(candidates, key=_rank)
-        return [_votes_caption(group, candidate) for group in votes(candidate).arrived.groups]
+        return [_votes_caption(view, group, candidate) for group in votes(candidate).arrived.groups]
     running_names = {server.id for server in view.servers.values() if is_running(server)}
     return [_caption(group, "run") for group in tally(view.configuration, running_names).groups]
 
@@ -97,8 +103,11 @@ def committed_joint_quorums(view: ClusterView) -> list[QuorumCaption]:
     if not follower.configuration.is_joint or not is_committed:
         return []
     names = {name for name, last in confirmed_indexes(leader).items() if last >= index}
+    confirmed = tally(follower.configuration, names)
+    if not confirmed.is_met:  # a wrong rule has committed it
+        return []
     captions = []
-    for group in tally(follower.configuration, names).groups:
+    for group in confirmed.groups:
         text = f"{tally_text([group])} confirmed entry {index}"
         captions.append(QuorumCaption(group, text, text))
     return captions
@@ -138,9 +147,11 @@ def _caption(group: Quorum, predicate: str) -> QuorumCaption:
     return QuorumCaption(group, count, f"{count}: {verdict}")
 
 
-def _votes_caption(group: Quorum, candidate: ServerView) -> QuorumCaption:
+def _votes_caption(view: ClusterView, group: Quorum, candidate: ServerView) -> QuorumCaption:
     noun = "pre-vote" if seeks_pre_votes(candidate) else "vote"
-    if group.is_met:
+    if not wins_as_raft(view, candidate):
+        text = f"{candidate.id} got {counted(len(group.counted_voters), noun)}"
+    elif group.is_met:
         text = f"{candidate.id} has enough {noun}s"
     else:
         text = f"{candidate.id} needs {counted(group.missing_count, f'more {noun}')}"

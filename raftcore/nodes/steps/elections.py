@@ -117,14 +117,14 @@ class ElectionCheck:
             if miscount := self._miscounted_text(advice):
                 self.findings.violate(
                     SafetyRule.COUNT_VOTES,
-                    f"became leader {tally}, which is not a majority of {len(self.peers) + 1}. "
-                    f"{miscount}",
+                    f"became leader {tally}, which is not a majority of the "
+                    f"{len(self.peers) + 1} servers. {miscount}",
                 )
         elif me.role is CANDIDATE and has_majority:
             self.findings.depart(
                 ProgressRule.LEAD,
-                f"is still a candidate {tally}, which is a majority of {len(self.peers) + 1}. "
-                f"{self.step.unused_majority_text}",
+                f"is still a candidate {tally}, which is a majority of the "
+                f"{len(self.peers) + 1} servers. {self.step.unused_majority_text}",
                 about_source=False,
             )
 

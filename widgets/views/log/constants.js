@@ -44,9 +44,9 @@ export const SEVERAL_UNLISTED = (fields) => `#${fields.first}–${fields.last} n
 /** @param {{ count: unknown }} fields */
 export const UNLISTED_BETWEEN = (fields) => `${fields.count} in between not listed`;
 /** @type {Record<string, string>} */
-export const UNUSUAL_KINDS = {"lost": "more are lost", "will be overwritten": "more will be overwritten", "repeat": "repeats not listed", "conflict": "conflicts not listed"};
+export const UNUSUAL_KINDS = {"lost": "more lost elsewhere", "will be overwritten": "more will be overwritten", "repeat": "repeats not listed", "conflict": "conflicts not listed"};
 /** @type {Record<string, string>} */
-export const ONE_UNUSUAL = {"lost": "more is lost", "will be overwritten": "more will be overwritten", "repeat": "repeat not listed", "conflict": "conflict not listed"};
+export const ONE_UNUSUAL = {"lost": "more lost elsewhere", "will be overwritten": "more will be overwritten", "repeat": "repeat not listed", "conflict": "conflict not listed"};
 export const SKIPPED_NOTE = "skipped as a repeat";
 export const RETRY = "retry";
 /** @param {{ index: unknown, term: unknown }} fields */

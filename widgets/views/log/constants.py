@@ -56,7 +56,7 @@ ONE_UNLISTED = "#{index} not listed"
 SEVERAL_UNLISTED = "#{first}–{last} not listed"
 UNLISTED_BETWEEN = "{count} in between not listed"
 UNUSUAL_KINDS = {
-    "lost": "more are lost",
+    "lost": "more lost elsewhere",
     "will be overwritten": "more will be overwritten",
     "repeat": "repeats not listed",
     "conflict": "conflicts not listed",
@@ -66,7 +66,7 @@ UNUSUAL_KINDS = {
 Each kind has the words that follow the count of those that are left out.
 """
 ONE_UNUSUAL = UNUSUAL_KINDS | {
-    "lost": "more is lost",
+    "lost": "more lost elsewhere",
     "repeat": "repeat not listed",
     "conflict": "conflict not listed",
 }

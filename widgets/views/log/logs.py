@@ -20,7 +20,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.text.commands import line_text
+from widgets.text.commands import line_text, server_ranges
 from widgets.text.format import clip
 from widgets.text.quorums import shown_configuration
 
@@ -199,13 +199,16 @@ def lost_wordings(view: ClusterView) -> list[str]:
     if record.example is None:
         return []
     index, entry = record.example
-    opening = f"Lost: {counted(len(record.lost), 'committed entry', 'committed entries')}"
+    # A server that still has them may be elected, and bring them back.
+    keepers = [server.id for server in view.servers.values() if record.has_lost_entry(server.log)]
+    heading = f"Lost except on {server_ranges(keepers)}" if keepers else "Gone from every log"
+    opening = f"{heading}: {counted(len(record.lost), 'committed entry', 'committed entries')}"
     name = "".join(line_text(entry.command))
     separator = ", including" if len(record.lost) > 1 else ","
     others = f" and {len(record.lost) - 1:,} more" if len(record.lost) > 1 else ""
     return [
         f"{opening}{separator} {clip(name, LONGEST_LOST_COMMAND)} (#{index}).",
-        f"Lost: committed {clip(name, SHORT_LOST_COMMAND)}{others}",
+        f"{heading}: committed {clip(name, SHORT_LOST_COMMAND)}{others}",
         f"{opening}.",
     ]
 

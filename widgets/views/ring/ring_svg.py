@@ -10,7 +10,7 @@ from itertools import pairwise, permutations
 from math import atan2, cos, degrees, dist, pi, sin
 
 from raftcore.facts.reach import sides
-from raftcore.facts.tallies import seeks_pre_votes
+from raftcore.facts.tallies import seeks_pre_votes, wins_as_raft
 from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
@@ -266,7 +266,8 @@ def disc(
     is_voter = place(server.id, configuration) == "voter"
     notes = [PAUSED_NOTE] if server.alive and server.paused else []
     match missing_votes(server):
-        case [count] if count:  # The captions count the votes of a joint configuration.
+        # The captions count the votes of a joint configuration, and those under other rules.
+        case [count] if count and wins_as_raft(view, server):
             notes.append(f"needs {count} more")
     if not is_voter:
         notes.append(MEMBER_NOTES[place(server.id, configuration)])

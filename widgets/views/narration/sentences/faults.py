@@ -8,7 +8,7 @@ the section or figure of the Raft paper that applies.
 from collections.abc import Callable
 from typing import Any
 
-from raftcore.facts.tallies import COMMIT_RULES
+from raftcore.facts.tallies import COMMIT_RULES, VOTE_COUNT_RULES
 from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions, events
@@ -21,7 +21,6 @@ from widgets.text.messages import message_name
 from widgets.text.quorums import shown_configuration
 from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
 
-ELECTION_RULES = "is_quorum", "start_election", "handle_request_vote_reply"
 """The rules that decide how many votes elect a leader."""
 
 
@@ -138,12 +137,12 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     sides = [" ".join(group) for group in (*action.groups, other_servers) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")
-    rule = " Only a majority can elect a leader." if context.after.uses(*ELECTION_RULES) else ""
+    rule = " Only a majority can elect a leader." if context.after.uses(*VOTE_COUNT_RULES) else ""
     return Narration(f"The network is split: {' | '.join(sides)}.{rule} §5.2")
 
 
 def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
-    needs_majority = context.after.uses(*ELECTION_RULES, *COMMIT_RULES)
+    needs_majority = context.after.uses(*VOTE_COUNT_RULES, *COMMIT_RULES)
     rule = " Only a majority can elect and commit." if needs_majority else ""
     return Narration(f"{action.describe()}.{rule} §5.2", (action.server,))
 

@@ -8,7 +8,7 @@ the section or figure of the Raft paper that applies.
 from collections.abc import Callable
 from typing import Any
 
-from raftcore.facts.tallies import COMMIT_RULES
+from raftcore.facts.tallies import COMMIT_RULES, VOTE_COUNT_RULES
 from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions, events
@@ -22,7 +22,6 @@ from widgets.text.messages import message_name
 from widgets.text.quorums import shown_configuration
 from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
 
-ELECTION_RULES = "is_quorum", "start_election", "handle_request_vote_reply"
 """The rules that decide how many votes elect a leader."""
 
 
@@ -148,16 +147,13 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     sides = [" ".join(group) for group in (*action.groups, other_servers) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")
-    rule = (
-        f" Only {_quorum_text(context)} can elect a leader."
-        if context.after.uses(*ELECTION_RULES)
-        else ""
-    )
+    needs_majority = context.after.uses(*VOTE_COUNT_RULES)
+    rule = f" Only {_quorum_text(context)} can elect a leader." if needs_majority else ""
     return Narration(f"The network is split: {' | '.join(sides)}.{rule} §5.2")
 
 
 def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
-    needs_majority = context.after.uses(*ELECTION_RULES, *COMMIT_RULES)
+    needs_majority = context.after.uses(*VOTE_COUNT_RULES, *COMMIT_RULES)
     rule = f" Only {_quorum_text(context)} can elect and commit." if needs_majority else ""
     return Narration(f"{action.describe()}.{rule} §5.2", (action.server,))
 
@@ -267,7 +263,7 @@ def _timed_out(action: actions.TimeOut, context: EventContext) -> Narration:
     That happens if the server is waiting for its disk, or is not a voter.
     """
     server = context.server(action.server)
-    is_raft = not server.node and context.before.uses(*ELECTION_RULES)
+    is_raft = not server.node and context.before.uses(*VOTE_COUNT_RULES)
     has_reacted = bool(context.later(events.TimerSet, server.id))
     waits = is_raft and not has_reacted and server.id in server.configuration.all_voters
     obstacle = f", but {server.id} reacts only after its disk has synced" if waits else ""

@@ -8,6 +8,7 @@ tests/cluster/test_recipes.py checks that its description is true.
 """
 
 from collections.abc import Callable
+from functools import update_wrapper
 from typing import Literal, TypeAlias
 
 from msgspec import Struct
@@ -61,11 +62,11 @@ def recipe(
 
     def add(make_cluster: Callable[[], Cluster]) -> Callable[[], Cluster]:
         @public_function
-        def cluster() -> Cluster:  # errors name this function, so it has the name that users call
+        def cluster() -> Cluster:  # an error about a keyword gives this name, which users call
             return make_cluster()
 
-        RECIPES[name] = Recipe(name, group, watch, cluster)
-        return make_cluster
+        RECIPES[name] = Recipe(name, group, watch, update_wrapper(cluster, make_cluster))
+        return cluster
 
     return add
 

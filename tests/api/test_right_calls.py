@@ -50,7 +50,7 @@ def test_a_wiped_server_is_to_be_replaced_by_a_new_one():
     cluster.crash(name)
     cluster.wipe(name)
     cluster.restart(name)
-    assert "create_server" in str(cluster.violations[0])
+    assert "add_server" in str(cluster.violations[0])
 
 
 @pytest.mark.parametrize("name", ["stop_clients", "start_logging", "set_color", "create_topic"])

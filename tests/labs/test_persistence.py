@@ -135,9 +135,7 @@ def test_a_running_leader_gives_a_wiped_server_the_write_back():
     student = Student(experiment(LAB, 9))
     assert student.leaders == {"S1": 1}
     student.click("Restart", server="S2")
-    assert student.sentence == Mentions(
-        "Monotonic Term … S2 … wiped … add a new one … create_server"
-    )
+    assert student.sentence == Mentions("Monotonic Term … S2 … wiped … add a new one … add_server")
     student.play_until(lambda: student.values("paid")[1] == "yes")
     assert student.values("x")[1] == "1"
     assert student.violated == AFTER_FORGETTING

@@ -112,20 +112,19 @@ class ElectionCheck:
         if has_majority:  # the node may become leader and step down within one later step
             self.led_term = me.current_term
         tally = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
-        size = len(self.peers) + 1
-        needed = f"majority: {majority(size)} of {size}"
         if me.role is LEADER and not has_majority:
             # If no invalid replies explain this, leave it to the invariant Elected by Majority.
             if miscount := self._miscounted_text(advice):
                 self.findings.violate(
                     SafetyRule.COUNT_VOTES,
-                    f"became leader {tally}, which is too few ({needed}). {miscount}",
+                    f"became leader {tally}, which is not a majority of the "
+                    f"{len(self.peers) + 1} servers. {miscount}",
                 )
         elif me.role is CANDIDATE and has_majority:
             self.findings.depart(
                 ProgressRule.LEAD,
-                f"is still a candidate {tally}, which is enough ({needed}). "
-                f"{self.step.unused_majority_text}",
+                f"is still a candidate {tally}, which is a majority of the "
+                f"{len(self.peers) + 1} servers. {self.step.unused_majority_text}",
                 about_source=False,
             )
 

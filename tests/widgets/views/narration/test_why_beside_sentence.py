@@ -108,3 +108,14 @@ def test_no_title_outlasts_the_wait_that_it_asks_about():
             cluster.run_for(2_000)
             assert not cluster.view.pending
             assert not player.why.question.startswith("Why")
+
+
+def test_the_harm_that_a_differing_rule_does_is_said_in_the_status_line():
+    cluster = Cluster(seed=2).fork(reference=Rules())
+    cluster.client("C1").set("x", "a")
+    cluster.set_link(cluster.leader, "C1", up=False)
+    cluster.submit("APPEND x b", client="C1")
+    cluster.swap_rules(Rules(answer_repeated_command=lambda _session, _entry: None))
+    cluster.run_until(lambda: cluster.rule_difference is not None)
+    with Lab(cluster, playing=False):
+        assert StatusLine(cluster).state["text"] == Mentions("applied APPEND x b … twice")

@@ -65,7 +65,7 @@ def applies_another(node):
         (as_leader(applies_another), "saved log does not have"),
         (
             as_leader(lambda me: me.set_timer("x", -1)),
-            r">= 0.0 - at `timers\[0\].after_ms",
+            "SetTimer has after_ms=-1, which is below 0",
         ),
         (
             as_leader(lambda me: me.save_term_and_vote(1, "S9")),
@@ -93,7 +93,7 @@ def applies_another(node):
         ),
         (
             as_leader(lambda me: me.send("S1", RequestVote(1, me.id, -1, 0))),
-            ">= 0 .*last_log_index",
+            "RequestVote has last_log_index=-1, which is below 0",
         ),
         (
             as_leader(lambda me: me.send("S1", TimeoutNow(1, me.id))),
@@ -105,7 +105,9 @@ def applies_another(node):
 def test_the_error_names_the_server_its_input_and_what_was_expected(node, problem):
     cluster = Cluster(size=3, node=node)
     cluster.run_for(500)
-    with pytest.raises(RuleError, match=rf"^S2: Mine .*{problem}.* input was C1's command"):
+    with pytest.raises(
+        RuleError, match=rf"^S2: (the class )?Mine .*{problem}.* input was C1's command"
+    ):
         cluster.client("C1").set("x", 1)
     with pytest.raises(IncompleteStepError):
         cluster.run_for(1)

@@ -39,10 +39,13 @@ LABEL_PX = 14
 CHARACTER_PX = 7
 NAME_CHARACTERS = 20
 CLOCK_PX = 190  # a live plot shows its time beside the title
-SERVERS_IN_ROW = 3
-"""A label that several servers share has this many names in each row."""
-SERVERS_PX = 66
-"""The width of a label that several servers share."""
+SERVERS_IN_ROW = 5
+"""A label that several servers share has this many names in each row.
+
+A second row would seem to belong to a lower value, so the usual cluster needs none.
+"""
+SERVER_PX = 24
+"""The width of a name in such a label."""
 
 
 class EndLabel(Struct):
@@ -86,16 +89,16 @@ class Lines(Panel):
         _spread(labels, low, high, row_height)
         names = ", ".join(lines)
         is_by_server = lines.keys() <= servers.keys()
+        servers_px = 8 + SERVER_PX * min(len(lines.keys() & servers.keys()), SERVERS_IN_ROW)
         if is_by_server:
             subject = self._subject or "value"
             title = f"{subject} by server"
-            right_px = SERVERS_PX
+            right_px = servers_px
         else:
             subject = self._subject if self._subject and len(lines) > 1 else names
             title = names
             right_px = 12 + CHARACTER_PX * min(max(map(len, lines)), NAME_CHARACTERS)
-        if lines.keys() & servers.keys():  # servers may share a label
-            right_px = max(right_px, SERVERS_PX)
+        right_px = max(right_px, servers_px)  # servers may share a label
         problem = failure_text(self.samples)
         if not problem and len(self._names()) > MAX_LINES:
             problem = (

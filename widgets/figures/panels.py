@@ -80,7 +80,7 @@ class Room(Struct, frozen=True):
     """The width of a figure, and the size of its text.
 
     Attributes:
-        height_px: The maximum height of an elastic panel, or None if the figure has no set height.
+        height_px: The maximum height of an elastic or only panel; None without a set height.
         shares_row: Whether the panel stands beside another. Then the width is its own.
         is_short: Whether the panels must save height, so that the figure fits a low window.
         value_axis: The user's choices for the y axis of the lowest panel.
@@ -327,12 +327,14 @@ class PanelFigure:
     ) -> list[PanelDrawing]:
         """Draw all panels. The elastic ones share the height that the others leave free."""
         elastic_panels = [panel for panel in self._panels if panel.is_elastic]
+        free_px = height_px - self._heading_px(room) - (TITLE_PX + GAP_PX) * len(self._panels)
+        if len(self._panels) == 1 and not elastic_panels:
+            room = replace(room, height_px=free_px - self._panels[0].axis_px)
         drawings = {
             panel: panel.draw(frame, zoom, room)
             for panel in self._panels
             if panel not in elastic_panels
         }
-        free_px = height_px - self._heading_px(room) - (TITLE_PX + GAP_PX) * len(self._panels)
         free_px -= sum(drawing.height_px + panel.axis_px for panel, drawing in drawings.items())
         if self._columns(room):
             row = replace(room, height_px=free_px + TITLE_PX + GAP_PX)

@@ -90,3 +90,24 @@ def test_a_majority_whose_names_do_not_fit_still_has_a_word():
 
 def test_a_rounding_error_is_not_skipped_time():
     assert not TimeAxis([(0, None)], QUIET_MS + 1e-9).cuts
+
+
+@pytest.mark.parametrize("size", range(1, 6))
+def test_up_to_five_servers_with_one_value_are_named_at_its_height(size: int):
+    cluster = Cluster(size=size)
+    cluster.run_for(100)
+    with closing(LivePlot(cluster, lambda view: dict.fromkeys(view.servers, 7))) as plot:
+        (labels,) = plot.figure.select_traces({"name": "names at the ends"})
+    assert list(labels.y) == [7]
+    assert "<br>" not in labels.text[0]
+
+
+@pytest.mark.parametrize("height_px", [220, 260, 400])
+@pytest.mark.parametrize("crashes", [0, 2])
+def test_a_commit_plot_is_drawn_for_its_height_so_no_text_is_squeezed(height_px: int, crashes: int):
+    cluster = Cluster(seed=7)
+    for _ in range(crashes):
+        cluster.crash(cluster.run_until_elected())
+    cluster.client().set("k", 1)
+    with closing(LivePlot(cluster, "commit_index", layout={"height": f"{height_px}px"})) as plot:
+        assert plot.figure.layout.height == height_px

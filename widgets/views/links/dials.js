@@ -108,6 +108,7 @@ function makeDial(name, send, limit) {
     send({ type: "SetConfig", ...fields });
     const isStopped = dial.read({ ...timing, ...fields }) !== input.valueAsNumber;
     setAttributes(limit, { text: isStopped ? (DIAL_LIMITS[name] ?? "") : "" });
+    if (limit.textContent) limit.scrollIntoView({ block: "nearest" });
     showValue(); // Show the old value until the cluster has accepted the new one.
   }
 

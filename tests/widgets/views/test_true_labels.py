@@ -4,6 +4,7 @@ import re
 from random import Random
 
 import pytest
+from msgspec.structs import replace
 
 from raftcore import FIGURE_2, RECIPES, Cluster, Rules, by_hand
 from raftcore.checks import fate_text
@@ -145,3 +146,16 @@ def test_a_narrow_cell_says_what_kind_of_configuration_it_holds():
 def test_a_value_that_looks_like_an_operator_is_quoted():
     assert "".join(cell_text(Append("x", "+"))) == 'x+="+"'
     assert "".join(cell_text(Set("x", "+1"))) == 'x="+1"'
+
+
+def test_three_different_stores_are_not_described_as_two_sides():
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("x", 1)
+    cluster.run_for(200)
+    servers = {
+        name: replace(server, encoded_store=server.encoded_store.set("x", name))
+        for name, server in cluster.view.servers.items()
+    }
+    keys = StoreKeys()
+    keys.follow(replace(cluster.view, servers=servers))
+    assert "3 different stores" in remark(keys)

@@ -25,7 +25,7 @@ from widgets.text.format import clip
 from widgets.text.quorums import shown_configuration
 
 LONGEST_LOST_COMMAND = 40
-SHORT_LOST_COMMAND = 24
+SHORT_LOST_COMMAND = 18
 RECENT_ENTRIES = 3
 """A skipped entry is described only while it is among the last RECENT_ENTRIES entries."""
 
@@ -208,7 +208,7 @@ def lost_wordings(view: ClusterView) -> list[str]:
     others = f" and {len(record.lost) - 1:,} more" if len(record.lost) > 1 else ""
     return [
         f"{opening}{separator} {clip(name, LONGEST_LOST_COMMAND)} (#{index}).",
-        f"{heading}: committed {clip(name, SHORT_LOST_COMMAND)}{others}",
+        f"{heading}: {clip(name, SHORT_LOST_COMMAND)}{others}",
         f"{opening}.",
     ]
 

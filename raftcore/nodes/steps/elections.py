@@ -157,7 +157,7 @@ class ElectionCheck:
         if not reply.vote_granted:
             advice = ONLY_GRANTED
         elif reply.term != self.me.current_term:
-            advice = "Count only votes of the current term"
+            advice = "A vote counts once, in the term in which it was cast, and in no other"
         elif self.step.source in self._votes:
             advice = "Count each voter once"
             description += " a second time"

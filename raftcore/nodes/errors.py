@@ -55,6 +55,7 @@ def _problem(output: AnyOutput, error: Exception) -> str:
     if too_low := _TOO_LOW.fullmatch(str(error)):
         minimum, path = too_low.groups()
         value: Any = output
+        owner, name = None, ""
         with suppress(AttributeError, LookupError, TypeError):  # the wire's layout may differ
             for name, position in re.findall(r"\.(\w+)|\[(\d+)\]", path):
                 owner, value = value, getattr(value, name) if name else value[int(position)]

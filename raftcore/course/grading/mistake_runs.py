@@ -127,4 +127,5 @@ def shrunk_run(exercise: Exercise, seed: int, failure: Failure, rules: Rulebook)
 def mistake_in(run: Counterexample, reference: ExplainingRules) -> RuleDifference | None:
     """The first call of this run in which the function makes the mistake, if there is one."""
     compared_run = replace(run, rules=replace(run.rules, reference=reference))
-    return compared_run.cluster().rule_difference
+    difference = compared_run.cluster().rule_difference
+    return difference if isinstance(difference, RuleDifference) else None

@@ -46,6 +46,8 @@ def test_the_old_leader_answers_only_after_the_heal():
     assert student.values("x") == ["2", "0", "2", "2", "2"]
     student.click("SubmitText", client="C1", text="GET x", through="S2")
     student.click("NextNotable")
+    assert student.sentence == Mentions("Before S2 answers C1 … a majority must confirm")
+    student.click("NextNotable")
     assert student.sentence == Mentions("C1 … no answer from S2 … S1")
     assert list(student.view.pending) == ["C1"]
     student.click("Heal")

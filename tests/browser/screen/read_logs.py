@@ -9,7 +9,9 @@ from raftcore.explain.fates import Fate, entry_fate
 from raftcore.statemachine.display_text import whole_command_text
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import Call, KeyCommand, Set
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
+from widgets.text.commands import server_ranges
 
 Reading: TypeAlias = dict[str, Any]
 
@@ -159,6 +161,9 @@ def _cell(cell: Reading, server: ServerView, *, has_list: bool) -> Iterator[str]
     command = entry.command
     if has_list and cell["command"]:
         key = command.key if isinstance(command, KeyCommand) else getattr(command, "name", "")
+        if isinstance(command, Configuration):
+            key = "learner" if command.learners else server_ranges(command.voters)
+            key = "joint" if command.is_joint else key
         if _bare(cell["command"]) != _bare(key):
             yield f"log: entry {index} of {server.id} shows the key {cell['command']}"
     is_made_up = not entry.client_id and not cell["command"]

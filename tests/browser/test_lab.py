@@ -189,7 +189,7 @@ def test_keys_act_or_say_why_not(lab: Page):
     expect(server(lab, "S3")).to_have_attribute("aria-label", re.compile("crashed"))
     lab.keyboard.press("c")
     expect(said).to_have_text("it is already down")
-    expect(said).to_have_text("", timeout=LIMIT_MS)
+    expect(said).to_have_count(0, timeout=LIMIT_MS)
     lab.keyboard.press("r")  # also after a click on a button
     expect(server(lab, "S3")).to_have_attribute("aria-label", re.compile("follower"))
 

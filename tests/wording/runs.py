@@ -7,7 +7,7 @@ from random import Random
 from helpers.random_faults import possible_actions, repair
 from wording.own_rules import CORRECT_RULES, EXAM_RULES, WRONG_RULES
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
+from raftcore import FIGURE_2, PRODUCTION, RECIPES, Cluster, Config
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.cluster.cluster import AnyRules
 from raftcore.course import what_breaks
@@ -57,6 +57,7 @@ def staged_runs() -> Iterator[tuple[str, Cluster]]:
     yield "slow pre-votes", _slow_pre_votes()
     yield "a held entry", _held_entry()
     yield "an old leader's snapshot", _late_snapshot()
+    yield "a crash between two pieces", _crash_between_pieces()
 
 
 def _slow_pre_votes() -> Cluster:
@@ -95,6 +96,13 @@ def _late_snapshot() -> Cluster:
     cluster.run_until(lambda: _in_flight(cluster, "data"))
     cluster.time_out(follower)
     cluster.run_for(100)
+    return cluster
+
+
+def _crash_between_pieces() -> Cluster:
+    cluster = RECIPES["Snapshot for a follower"].cluster()
+    cluster.run_until(lambda: getattr(cluster.view.servers["S3"].offered, "data", None))
+    cluster.crash("S3")
     return cluster
 
 

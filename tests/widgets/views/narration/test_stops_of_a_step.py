@@ -193,7 +193,8 @@ def test_a_leader_that_accepts_a_late_message_steps_down_with_a_reason():
 
     cluster = RECIPES["Late entries"].cluster()
     cluster.swap_rules(Rules(answer_append_entries=accept_any_term))
-    assert sentences_with("steps down", next_stops(cluster, 100)) == [
+    [sentence] = sentences_with("steps down", next_stops(cluster, 100))
+    assert sentence == (
         "S5 takes S1 for the leader of term 2, on a message of term 1, and steps down. "
         "Also, S5 deleted entries 6–8. §5.2"
-    ]
+    )

@@ -11,9 +11,6 @@ and the messages of Figure 2. Its packages form these groups:
 - Extras (optional, fixes only): live, study, modelcheck
 - Support (private): cli, workers, _support, _version
 
-Only some of these names are stable; the others are provisional, and may change in a minor
-release. docs/use/reference/stability.md lists the stable ones.
-
 Examples:
     >>> from raftcore import Cluster
     >>> cluster = Cluster(size=5, seed=7)

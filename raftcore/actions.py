@@ -1,6 +1,6 @@
 """The actions of a scenario, which `Cluster.act` can schedule for a later time.
 
-To act now, call the cluster's method instead, such as `cluster.crash("S1")`. `Wipe` is provisional.
+To act now, call the cluster's method instead, such as `cluster.crash("S1")`.
 
 Examples:
     >>> from raftcore import Cluster

@@ -21,7 +21,7 @@ class Replay(Lab):
         hide_fates: Hide which entries are safe or will be overwritten, and who can win an election,
             until a click on Reveal.
         views: The views to open with: a list of one or more of "ring", "plot", "logs" and "stores".
-            The default is all four. This argument is provisional.
+            The default is all four.
         layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.
 
     Raises:

@@ -3,8 +3,6 @@
 `PLANTED_BUGS["1"]` is the first of the catalogue in docs/use/reference/planted_bugs.md.
 `bug.reproduce()` returns a cluster in which the bug shows, and `bug.hunt()` finds it by random
 testing. The checks are tested against them: each bug must violate the property that it names.
-
-This module is provisional: it may change in a minor release.
 """
 
 from collections.abc import Mapping

@@ -10,9 +10,6 @@
 
 This package also exports the functions that say why an entry is not committed, whether it can still
 be lost, why there is no leader, and who can win an election.
-
-Only some of these names are stable; the others are provisional, and may change in a minor
-release. docs/use/reference/stability.md lists the stable ones.
 """
 
 from raftcore.checks.linearizability import (

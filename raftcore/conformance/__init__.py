@@ -3,8 +3,6 @@
     results = check_node(MyRaft, only=["elections"])
 
 `raft-lab test` does the same in a terminal. See docs/your_raft/test.md.
-
-This module is provisional: it may change in a minor release.
 """
 
 from raftcore.conformance.suite import ScenarioResult, check_node

@@ -3,9 +3,6 @@
 `election` and `replication` have the rules of Figure 2, and `extensions` has the rest. Your own
 rules may call any of them. This module also exports the messages of the extensions and of clients.
 docs/develop/reading_the_code.md is a guide.
-
-Only some of these names are stable; the others are provisional, and may change in a minor
-release. docs/use/reference/stability.md lists the stable ones.
 """
 
 from raftcore.consensus import election, replication

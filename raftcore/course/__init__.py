@@ -5,9 +5,6 @@ CHALLENGES, QUESTIONS and EXERCISES list everything available. `grade` gives poi
 `load_raft` reads from a file. `can_arise` decides whether Raft can produce the logs of an exam
 problem, and `what_breaks` searches for the harm that a changed rule does. `hand_in` packs a
 student's work. The other names are for writing new tasks.
-
-Only some of these names are stable; the others are provisional, and may change in a minor
-release. docs/use/reference/stability.md lists the stable ones.
 """
 
 from importlib.util import find_spec

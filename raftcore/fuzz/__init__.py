@@ -2,8 +2,6 @@
 
 `hunt(rules)` runs random clusters with faults until a check fails, and shrinks the failure to a few
 actions. `FaultMix` sets how often each kind of fault occurs. Every run is determined by its seed.
-
-This module is provisional: it may change in a minor release.
 """
 
 from raftcore._support.progress_line import silent

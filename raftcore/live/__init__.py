@@ -1,8 +1,6 @@
 """Raft on real sockets, real files and real processes, on Linux and macOS.
 
 docs/use/live.md explains it.
-
-This module is provisional: it may change in a minor release.
 """
 
 import os

@@ -3,8 +3,6 @@
 `explore(Bounds(size=3, terms=2))` runs a breadth-first search over every order of deliveries,
 timeouts and crashes within the bounds, and finds the shortest path to a violation. A `ModelPath` is
 one such path: choose the next step yourself, or go back.
-
-This module is provisional: it may change in a minor release.
 """
 
 from raftcore.modelcheck.bfs import ExploreResult, explore

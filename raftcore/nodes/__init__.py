@@ -3,8 +3,6 @@
     cluster = Cluster(size=5, node=MyRaft)
 
 docs/your_raft/reference/protocol.md specifies both.
-
-This module is provisional: it may change in a minor release.
 """
 
 from raftcore.nodes.go_program import Etcd, Hashicorp

@@ -68,7 +68,7 @@ def _sort_keys(column: "pd.Series[Any]") -> "pd.Series[Any]":
 def with_learners(
     states: pd.DataFrame, changes: Iterable[tuple[float, ServerId, bool]]
 ) -> pd.DataFrame:
-    """Add `learner`. As a column of `servers`, it would split the rows of that stable table."""
+    """Add `learner`. As a column of `servers`, it would split the rows of that table."""
     latest_ms = _with_tolerance(states["at_ms"].to_numpy())
     table = states.assign(learner=False)
     for at_ms, server, is_learner in changes:

@@ -7,8 +7,6 @@
 The other names are ready-made runs, measures and networks. Published experiments have a module for
 each paper: `raft_paper`, `thesis`, `refloated`, `lease_guard` and `partial_connectivity`.
 The module `etcd` has our measurements of a real cluster.
-
-This module is provisional: it may change in a minor release.
 """
 
 from raftcore.study.campaign import campaign

@@ -2,8 +2,6 @@
 
 We ran etcd 3.4.23 with pre-vote and its data in memory, on one busy machine with two cores. Each
 member had its own network namespace. TCP was real, and `tc tbf` limited what each member sent.
-
-This module is provisional: it may change in a minor release.
 """
 
 from pathlib import Path

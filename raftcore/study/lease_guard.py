@@ -6,8 +6,6 @@ Until then it answers reads of all keys that the predecessor can't have changed.
 
 Servers compare the times of entries that others have appended, so real ones need synchronized
 clocks. Here all read the simulated time.
-
-This module is provisional: it may change in a minor release.
 """
 
 from collections.abc import Mapping

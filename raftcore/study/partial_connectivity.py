@@ -2,8 +2,6 @@
 
 The two examples are those of Howard and Abraham, "Raft does not Guarantee Liveness in the face of
 Network Faults" (2020).
-
-This module is provisional: it may change in a minor release.
 """
 
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 Figure 16: how long a cluster has no leader after the leader has crashed (§9.3).
 
 Figure 7: how many messages a new leader needs to repair the log of each follower (§5.3).
-
-This module is provisional: it may change in a minor release.
 """
 
 from collections.abc import Mapping

@@ -1,7 +1,4 @@
-"""The experiment of "Raft Refloated" (Howard et al., 2015), which compares timers for candidates.
-
-This module is provisional: it may change in a minor release.
-"""
+"""The experiment of "Raft Refloated" (Howard et al., 2015), which compares timers for candidates."""
 
 from random import Random
 

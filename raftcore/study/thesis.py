@@ -2,8 +2,6 @@
 
 Timeouts are uniform between 1 and 2, so all times are in units of the shortest timeout, and a
 latency of 0.1 is a tenth of the range.
-
-This module is provisional: it may change in a minor release.
 """
 
 from math import comb, inf

@@ -1,4 +1,4 @@
-"""Every 1.x reads the files that 1.0.0 wrote, and gives the same runs. Never regenerate them.
+"""The files that 1.0.0 wrote still open, and give the same runs. Never regenerate them.
 
 Only a fix of a wrong result may change the run that a seed and calls give with the built-in Raft.
 The changelog must then name that fix.

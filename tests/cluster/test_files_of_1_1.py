@@ -1,4 +1,4 @@
-"""Every later 1.x reads the files that 1.1.0 wrote, and gives the same runs. Never regenerate them.
+"""The files that 1.1.0 wrote still open, and give the same runs. Never regenerate them.
 
 The recordings, scenarios, links and answers use the fields that 1.1.0 added.
 """

@@ -1,4 +1,4 @@
-"""Every later 1.x reads the files that 1.2.0 wrote. Never regenerate them.
+"""The files that 1.2.0 wrote still open. Never regenerate them.
 
 They use what 1.2.0 added: regions, a wiped disk and overload protection. In that release, a
 workload's clients were all in the first region, and regions did not change the default delay.

@@ -1,4 +1,4 @@
-"""Every later 1.x reads the files that 1.3.0 wrote. Never regenerate them.
+"""The files that 1.3.0 wrote still open. Never regenerate them.
 
 They use what 1.3.0 added. With regions, the default delay is a local network's, a workload's
 clients are spread, and stale reads stay nearby. A server that has lost committed entries halts.

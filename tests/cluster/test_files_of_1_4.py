@@ -1,4 +1,4 @@
-"""Every later 1.x reads the files that 1.4.0 wrote. Never regenerate them.
+"""The files that 1.4.0 wrote still open. Never regenerate them.
 
 That release added no field to its files. They come from the forms that it began to accept: one
 number as a delay, logs with commas or in a list, and a list of servers to crash or restart.

@@ -1,4 +1,4 @@
-"""Every later 1.x reads the files that 1.5.0 wrote. Never regenerate them.
+"""The files that 1.5.0 wrote still open. Never regenerate them.
 
 They use what 1.5.0 added: the setting `no_op`, and more than nine servers.
 """

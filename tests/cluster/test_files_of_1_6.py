@@ -1,4 +1,4 @@
-"""Every later 1.x reads the files that 1.6.0 wrote. Never regenerate them.
+"""The files that 1.6.0 wrote still open. Never regenerate them.
 
 No format has changed, but more questions accept `no_op=False`, so an answer can have that setting.
 """

@@ -1,4 +1,4 @@
-"""Every later 1.x reads the files that 1.7.0 wrote. Never regenerate them.
+"""The files that 1.7.0 wrote still open. Never regenerate them.
 
 They use what 1.7.0 added: a workload with `open_loop`, which adds clients during an outage.
 """

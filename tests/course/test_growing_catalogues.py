@@ -1,4 +1,4 @@
-"""A student's questions and points stay the same when a provisional catalogue grows."""
+"""A student's questions and points stay the same when a catalogue grows."""
 
 import pytest
 from msgspec.structs import replace

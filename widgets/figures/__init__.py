@@ -6,9 +6,6 @@ own figures the same style, pass `template=TEMPLATE`.
 
 The lab changes none of plotly's settings. So before you export a notebook as HTML, run it with
 `plotly.io.renderers.default = "plotly_mimetype+notebook"`.
-
-Only some of these names are stable; the others are provisional, and may change in a minor
-release. docs/use/reference/stability.md lists the stable ones.
 """
 
 from typing import TYPE_CHECKING

@@ -49,7 +49,7 @@ def log_grid(
         at_ms: The moment, in simulated milliseconds. By default, the end of the run.
         indexes: The indexes to show, such as `range(20, 31)`. By default, the newest that fit.
         fates: Whether to say what will become of entries, and what they need. Pass False for the
-            picture of an exam problem. This option is provisional.
+            picture of an exam problem.
 
     Raises:
         ConfigError: The run, the time or `indexes` is invalid.

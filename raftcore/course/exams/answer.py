@@ -83,7 +83,7 @@ def can_arise(
     term: int | None = None,
     leader: ServerId | None = None,
 ) -> Possibility:
-    """Decide whether Raft can produce these logs, and show how. This function is provisional.
+    """Decide whether Raft can produce these logs, and show how.
 
     It assumes the rules of the paper's Figure 2, a fixed membership, and disks that lose nothing.
     A leader need not append a no-op. The answer is unknown if a bounded search finds no run, and

@@ -115,7 +115,7 @@ class Consequence:
 
 @public_function
 def what_breaks(rules: Rules) -> Consequence:
-    """Search for the harm that changed rules do. This function is provisional.
+    """Search for the harm that changed rules do.
 
     A change is "unsafe" if some run has two leaders in a term, loses a committed entry or gives a
     client a wrong answer. Otherwise it is "stuck" if in some run no write succeeds for 5 s although

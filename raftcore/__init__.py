@@ -8,7 +8,7 @@ and the messages of Figure 2. Its packages form these groups:
 - Checking (core): checks, facts, explain, fuzz, bugs, user_code
 - Your own Raft (optional): nodes, conformance
 - Course (optional): course
-- Extras (optional, fixes only): live, study, modelcheck
+- Extras (optional): live, study, modelcheck
 - Support (private): cli, workers, _support, _version
 
 Examples:

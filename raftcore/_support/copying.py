@@ -11,6 +11,7 @@ from enum import Enum
 from functools import cache, partial
 from inspect import getmembers, ismemberdescriptor
 from random import Random
+from sys import getsizeof
 from types import BuiltinMethodType, FunctionType, MethodType, ModuleType, NoneType
 from typing import Any, TypeVar
 
@@ -38,8 +39,15 @@ def copy_state(value: T, substitutes: Iterable[tuple[object, object]] = ()) -> T
     Raises:
         TypeError: Some part can't be copied, such as a closure, a lock or an undeclared field.
     """
-    duplicate: T = _Copier(substitutes).copy(value)
+    duplicate, _ = measured_copy(value, substitutes)
     return duplicate
+
+
+def measured_copy(value: T, substitutes: Iterable[tuple[object, object]] = ()) -> tuple[T, int]:
+    """Like `copy_state`, but also return how many bytes the copy does not share with `value`."""
+    copier = _Copier(substitutes)
+    duplicate: T = copier.copy(value)
+    return duplicate, copier.size_bytes
 
 
 @cache
@@ -69,6 +77,7 @@ class _Copier:
 
     def __init__(self, substitutes: Iterable[tuple[object, object]]) -> None:
         self._copies = {id(original): substitute for original, substitute in substitutes}
+        self.size_bytes = 0
 
     def copy(self, value: Any) -> Any:
         kind: type = type(value)
@@ -77,10 +86,14 @@ class _Copier:
         if id(value) in self._copies:
             return self._copies[id(value)]
         if isinstance(value, tuple):
-            return self._copy_tuple(value)
-        if kind in (FunctionType, MethodType, BuiltinMethodType, partial):
-            return self._copy_function(value)
-        return self._copy_mutable(value)
+            duplicate = self._copy_tuple(value)
+        elif kind in (FunctionType, MethodType, BuiltinMethodType, partial):
+            duplicate = self._copy_function(value)
+        else:
+            duplicate = self._copy_mutable(value)
+        if duplicate is not value:
+            self.size_bytes += getsizeof(duplicate)
+        return duplicate
 
     def _copy_tuple(self, value: tuple[Any, ...]) -> tuple[Any, ...]:
         if _are_immutable(value):

@@ -13,7 +13,7 @@ from typing import Self
 
 from msgspec.structs import replace
 
-from raftcore._support.copying import copy_state
+from raftcore._support.copying import copy_state, measured_copy
 from raftcore._support.natural_order import natural_sort_key
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
@@ -52,6 +52,7 @@ class Monitor:
         "_kept_violations",
         "coverage",
         "position",
+        "saved_bytes",
         "state",
         "violations",
     )
@@ -63,6 +64,8 @@ class Monitor:
         self.coverage = CoverageTracker(state)
         self.position = 0
         """The number of events so far."""
+        self.saved_bytes = 0
+        """In a copy from `saved`, the memory that the copy takes."""
         self._kept_violations: dict[str, tuple[Violation, ...]] = {}
         """The violations of each property, as their invariant reported them."""
         self._dispatch: dict[type, Handler] = {}
@@ -104,7 +107,9 @@ class Monitor:
         It has no handlers: they refer back to the monitor, and such a cycle would keep the copy in
         memory until the garbage collector runs.
         """
-        return copy_state(self, [(self._handlers, {}), (self._dispatch, {})])
+        monitor, size_bytes = measured_copy(self, [(self._handlers, {}), (self._dispatch, {})])
+        monitor.saved_bytes = size_bytes
+        return monitor
 
     def resumed(self) -> Self:
         """A monitor that continues from this saved one."""

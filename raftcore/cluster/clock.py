@@ -45,8 +45,9 @@ class VirtualClock:
         self.call_count += 1
         heappush(self.queue, (self.now_ms + delay_ms, self.call_count, function, argument))
 
-    def cancel(self, call: ScheduledCall) -> None:
-        self.queue.remove(call)
+    def cancel(self, *calls: ScheduledCall) -> None:
+        numbers = {number for _, number, _, _ in calls}
+        self.queue[:] = [call for call in self.queue if call[1] not in numbers]
         heapify(self.queue)
 
     @property

@@ -13,7 +13,7 @@ from raftcore.checks.monitor import Monitor
 from raftcore.checks.state_invariants.state_monitor import CheckedDisk, CheckedServer, StateMonitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.clock import VirtualClock
-from raftcore.cluster.savepoints import MAX_MONITORS, MONITOR_EVERY, thin_copies
+from raftcore.cluster.savepoints import MAX_MONITORS, MONITOR_EVERY, events_after_copy, thin_copies
 from raftcore.consensus.rule_table import Rules
 from raftcore.trace.trace import Trace
 from raftcore.user_code.comparison import RuleComparison
@@ -116,8 +116,11 @@ class ClusterChecks:
         """Keep a copy of the monitor, unless there is a recent one."""
         self.check()
         copies = self._monitor_copies
-        latest_position = copies[-1].position if copies else 0
-        if self._monitor and self._monitor.position >= latest_position + MONITOR_EVERY:
+        due_position = MONITOR_EVERY
+        if copies:
+            latest = copies[-1]
+            due_position = latest.position + events_after_copy(latest.saved_bytes, MONITOR_EVERY)
+        if self._monitor and self._monitor.position >= due_position:
             self._monitor_copies = thin_copies([*copies, self._monitor.saved()], MAX_MONITORS)
 
     def saved_monitor(self) -> Monitor | None:

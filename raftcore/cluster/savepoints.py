@@ -13,7 +13,7 @@ from typing import TypeVar
 
 from msgspec import Struct
 
-from raftcore._support.copying import copy_state
+from raftcore._support.copying import measured_copy
 from raftcore.checks.monitor import Monitor
 from raftcore.cluster.world import SimWorld
 from raftcore.trace.trace import Trace
@@ -21,15 +21,15 @@ from raftcore.trace.trace import Trace
 SAVEPOINT_EVERY = 40_000
 """The usual number of events between two savepoints. Most runs are shorter, and take none."""
 
-DISK_BYTES_PER_EVENT = 200
-"""The memory that copies of disks may take for each event: about as much as the event itself."""
+COPY_BYTES_PER_EVENT = 200
+"""The memory that copies may take for each event: about as much as the event itself."""
 
 MONITOR_EVERY = 3 * SAVEPOINT_EVERY
 """Copies of the monitor are rarer: they are larger, and checking is faster than simulating."""
 
 MAX_SAVEPOINTS = 96
 MAX_MONITORS = 16
-"""Copies can grow with the run, so without these limits their memory would grow quadratically."""
+"""Beyond these numbers, older copies are thinned, which saves memory in a very long run."""
 
 RECENT_COPIES = 2
 """How many of the latest copies are always kept, for Undo."""
@@ -52,6 +52,7 @@ class RunSavepoint(Struct, frozen=True, kw_only=True):
 
     Attributes:
         world: A copy of the world, with an empty trace.
+        world_bytes: The memory that this copy takes.
         position: The number of events so far.
         requested_count: The number of actions requested so far.
         taken_count: The number of actions taken so far.
@@ -60,11 +61,18 @@ class RunSavepoint(Struct, frozen=True, kw_only=True):
     """
 
     world: SimWorld
+    world_bytes: int
     position: int
     requested_count: int
     taken_count: int
     is_for_undo: bool = False
     monitor: Monitor | None = None
+
+    @property
+    def interval(self) -> int:
+        """The number of events between regular savepoints of this size."""
+        monitor_bytes = self.monitor.saved_bytes if self.monitor else 0
+        return events_after_copy(self.world_bytes + monitor_bytes, SAVEPOINT_EVERY)
 
     def precedes(self, position: int, at_ms: float) -> bool:
         """Whether this savepoint is before an action, which was not yet requested or not yet due.
@@ -77,19 +85,18 @@ class RunSavepoint(Struct, frozen=True, kw_only=True):
 Copy = TypeVar("Copy", RunSavepoint, Monitor)
 
 
-def copy_world(world: SimWorld, trace: Trace) -> SimWorld:
-    """A copy of the world whose events go to this trace."""
+def copy_world(world: SimWorld, trace: Trace) -> tuple[SimWorld, int]:
+    """A copy of the world whose events go to this trace, and its size in bytes."""
     histories = world.commands.empty_histories()
-    return copy_state(world, [(world.trace, trace), (world.emit, trace.emit), *histories])
+    return measured_copy(world, [(world.trace, trace), (world.emit, trace.emit), *histories])
 
 
-def events_to_next_savepoint(world: SimWorld) -> int:
-    """The number of events until the next savepoint is due.
+def events_after_copy(size_bytes: int, usual_events: int) -> int:
+    """The number of events from a copy of this size to the next copy.
 
-    Large disks are copied less often, so that their copies don't take more memory than the trace.
+    A large state is copied less often, so that all copies together grow no faster than the trace.
     """
-    disk_bytes = sum(disk.used_bytes for disk in world.disks.values())
-    return max(SAVEPOINT_EVERY, disk_bytes // DISK_BYTES_PER_EVENT)
+    return max(usual_events, size_bytes // COPY_BYTES_PER_EVENT)
 
 
 def with_undo_savepoint(

@@ -24,6 +24,7 @@ from raftcore._support.copying import copy_state
 from raftcore.checks.monitor import Monitor
 from raftcore.cluster import cluster_checks, savepoints, simulation
 from raftcore.cluster.cluster import begin_fork
+from raftcore.cluster.savepoints import COPY_BYTES_PER_EVENT
 from raftcore.cluster.scripting import run_until_view
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
@@ -51,6 +52,7 @@ def frequent_savepoints(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(simulation, "SAVEPOINT_EVERY", EVERY)
     monkeypatch.setattr(savepoints, "SAVEPOINT_EVERY", EVERY)
     monkeypatch.setattr(cluster_checks, "MONITOR_EVERY", 2 * EVERY)
+    monkeypatch.setattr(savepoints, "COPY_BYTES_PER_EVENT", 100_000)
 
 
 def busy(**options: Any) -> Cluster:
@@ -220,7 +222,8 @@ def test_a_copy_has_every_field_and_shares_nothing_mutable(seed: int):
     run = random_run(seed)._simulation
     monitor = run.checks.update_monitor()
     original = reachable(run.world, monitor)
-    copied = reachable(savepoints.copy_world(run.world, Trace(())), copy_state(monitor))
+    world, _ = savepoints.copy_world(run.world, Trace(()))
+    copied = reachable(world, copy_state(monitor))
     shared = (original.keys() & copied.keys()) - {id(run.world.scenario.logs)}
     assert [original[key] for key in shared if is_mutable(original[key])] == []
     assert attributes(copied) == attributes(original)
@@ -385,7 +388,8 @@ def test_old_savepoints_are_thinned_evenly(monkeypatch: pytest.MonkeyPatch):
     assert max(end - start for start, end in pairwise([0, *positions])) < len(cluster.trace) / 4
 
 
-def test_copies_of_large_disks_do_not_pile_up():
+def test_copies_of_large_disks_do_not_pile_up(monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(savepoints, "COPY_BYTES_PER_EVENT", COPY_BYTES_PER_EVENT)
     cluster = busy()
     cluster.submit(f"SET large {'x' * 100_000}")
     cluster.run_for(3_000)

@@ -322,6 +322,8 @@ def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
         return view  # most messages, so they skip the other tests
     if type(message) is TimeoutNow:
         return _with_void_lease(view, event.source, message.term)
+    if type(message) is ClientReply:
+        return _with_client_reply(view, event)
     if event.copy_of:
         return view
     if type(message) is ClientRequest:
@@ -347,6 +349,16 @@ def _with_client_request(
         retry_at_ms=event.at_ms + view.config.client_retry_ms,
     )
     return replace(view, pending=view.pending.set(request.client_id, operation))
+
+
+def _with_client_reply(view: ClusterView, event: ev.MessageSent) -> ClusterView:
+    """Note the reply's id, so that `_route` need not search the messages of all clients."""
+    operation = view.pending.get(event.target)
+    if operation is None:
+        return view
+    earlier_ids = [number for number in operation.reply_ids if number in view.messages]
+    operation = replace(operation, reply_ids=(*earlier_ids, event.id))
+    return replace(view, pending=view.pending.set(event.target, operation))
 
 
 def _with_void_lease(view: ClusterView, name: Address, term: Term) -> ClusterView:
@@ -639,14 +651,11 @@ def _route(view: ClusterView, event: ev.Completed) -> RouteView | None:
     last_event = operation.latest
     if type(last_event) is not ev.MessageDelivered or type(last_event.message) is not ClientReply:
         return None
-    silent_servers = [
-        name for name in operation.unanswered if not _is_in_flight(view, name, event.client)
-    ]
+    replying_servers = {
+        view.messages[number].source for number in operation.reply_ids if number in view.messages
+    }
+    silent_servers = [name for name in operation.unanswered if name not in replying_servers]
     return RouteView(last_event.source, tuple(silent_servers))
-
-
-def _is_in_flight(view: ClusterView, source: Address, target: Address) -> bool:
-    return any(sent.source == source and sent.target == target for sent in view.messages.values())
 
 
 def _latest_results(view: ClusterView, event: ev.Completed) -> tuple[ev.Completed, ...]:

@@ -3,6 +3,7 @@
 import sys
 import tracemalloc
 from collections.abc import Callable
+from copy import copy
 from random import Random
 from typing import Any
 
@@ -141,3 +142,19 @@ def test_an_uplink_makes_no_more_calls_for_a_message_if_more_receivers_wait(lose
         return count_calls(fill_and_empty) / receiver_count
 
     assert calls_per_message(300) < 1.5 * calls_per_message(30)
+
+
+def test_a_view_makes_no_more_calls_for_an_event_if_more_answers_are_in_flight():
+    def calls_per_event(client_count: int) -> float:
+        cluster = Cluster(3, seed=1, client_sessions=False)
+        cluster.run_until_elected()
+        silent_server = cluster.followers[0]
+        cluster.crash(silent_server)
+        for number in range(1, client_count + 1):
+            cluster.submit("SET x 1", client=f"C{number}", through=silent_server)
+        cluster.run_for(1_000)
+        assert cluster.totals.answered == client_count
+        trace = copy(cluster.trace)  # A copy has computed no views yet.
+        return count_calls(trace.view) / len(trace)
+
+    assert calls_per_event(300) < 1.5 * calls_per_event(100)

@@ -98,7 +98,6 @@ def cluster_with_leader(
     return cluster
 
 
-@public_function
 def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGURE_2) -> Cluster:
     """A cluster of one of these sizes in which a leader has committed a few commands."""
     # a separate stream, independent of the caller's own Random(seed)

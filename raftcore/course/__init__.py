@@ -76,7 +76,5 @@ public_module(
     lazy={
         "hand_in": "raftcore.course.classroom.hand_in",
         "Tutorial": "raftcore.course.tutorial_raft",  # the handout for a project lacks this file
-        "led_cluster": "raftcore.staging",  # deprecated, but the built-in questions still use it
     },
-    deprecated={"led_cluster": "cluster_with_leader"},
 )

@@ -24,5 +24,4 @@ __all__ = ["LiveClient", "LiveCluster"]
 public_module(
     __name__,
     lazy={"LiveClient": "raftcore.live.client", "LiveCluster": "raftcore.live.live_cluster"},
-    deprecated={"Client": "LiveClient"},
 )

@@ -7,7 +7,6 @@ Don't use them on the engine's own classes: `__getattr__` slows down every attri
 
 import inspect
 import sys
-import warnings
 from collections.abc import Callable, Collection, Mapping
 from functools import wraps
 from importlib import import_module
@@ -27,29 +26,19 @@ EXPECTED_ERRORS = (RaftLabError, Refused)
 """The errors whose tracebacks are shortened. Any other error may be a bug of ours."""
 
 
-def public_module(
-    name: str, lazy: Mapping[str, str] | None = None, deprecated: Mapping[str, str] | None = None
-) -> None:
+def public_module(name: str, lazy: Mapping[str, str] | None = None) -> None:
     """Make `dir` list only a module's `__all__`, and suggest those names.
 
     Args:
         name: The module's `__name__`.
         lazy: The module of each name that is imported on first use, so that programs start faster.
-        deprecated: The old names that still work with a warning, each with its new name.
-            An old name that is also in `lazy` is imported from there, under the old name.
     """
     module = sys.modules[name]
 
     def find(attribute: str) -> object:
         """The module's `__getattr__`, which Python calls for a name that the module lacks."""
-        new_name = deprecated.get(attribute) if deprecated else None
-        if new_name:
-            message = f"{name}.{attribute} is deprecated; use {name}.{new_name}"
-            warnings.warn(message, DeprecationWarning, stacklevel=2)
         if lazy and attribute in lazy:
             return getattr(import_module(lazy[attribute]), attribute)
-        if new_name:
-            return getattr(module, new_name)
         try:
             raise _unknown_attribute_error(name, attribute, module.__all__)
         except AttributeError as error:

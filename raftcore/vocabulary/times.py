@@ -32,6 +32,7 @@ def time_after(start_ms: float, duration_ms: float) -> float:
     (0.3, 0.3333333333333333)
     """
     sum_ms = start_ms + duration_ms
+    # Saved runs repeat their programs' sleeps and their tasks' code, and need the same times.
     if duration_ms.is_integer():
         return sum_ms
     rounded_ms = round(sum_ms * 1_000) / 1_000

@@ -15,7 +15,7 @@ from helpers.needs import needs_pysyncobj
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from raftcore import Cluster, live
+from raftcore import Cluster
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.cluster.client_api import Client
 from raftcore.cluster.program_client import ProgramClient
@@ -42,11 +42,6 @@ def members(kind: type, without: set[str]) -> dict[str, object]:
 def test_all_clients_have_the_same_members_and_parameters():
     assert members(ProgramClient, set()) == members(Client, set())
     assert members(LiveClient, NEED_CONNECTIONS) == members(Client, set())
-
-
-def test_the_live_client_keeps_its_old_name_with_a_warning():
-    with pytest.warns(DeprecationWarning, match="LiveClient"):
-        assert live.Client is LiveClient
 
 
 @simulated_kinds

@@ -135,7 +135,7 @@ def timeline(run: Run) -> Figure:
         [
             bar_trace(bars, end_ms),
             point_trace(point for point in drawing.points if point.y < lanes_end),
-            *commit_traces(series, end_ms, run.view.leader),
+            *commit_traces(series, end_ms),
             *wait_traces(operations, end_ms),
             *outage_traces,
             label_trace(bars, end_ms),
@@ -316,15 +316,13 @@ def commit_steps(series: TimelineSeries, end_ms: float) -> dict[str, list[Step]]
     }
 
 
-def commit_traces(
-    series: TimelineSeries, end_ms: float, leader: str | None
-) -> Iterator[go.Scatter]:
+def commit_traces(series: TimelineSeries, end_ms: float) -> Iterator[go.Scatter]:
     """Each server's commit index, in the style of the figure `commit_index`."""
     lines = {name: step_line(steps, end_ms) for name, steps in commit_steps(series, end_ms).items()}
     high = max(highest_commit(series), 1)
     labels = server_labels(lines, (0, high), high / panel_height_px(series))
     rings = restart_rings(lines)
-    for trace in (*server_traces(lines, lines[leader] if leader else []), rings, labels):
+    for trace in (*server_traces(lines), rings, labels):
         yield go.Scatter(
             trace.style | trace.data, name=trace.name, yaxis="y2", showlegend=trace is rings
         )

@@ -4,7 +4,6 @@ A solution is given calls that were recorded from Raft's own rule, and the effec
 compared. An effect is one named result of a call, such as "returned", "sent" or "left me.role =".
 """
 
-import warnings
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
@@ -83,7 +82,6 @@ class Criterion(Struct, frozen=True):
         aspect: If given, picks from a call's effects the part that the criterion is about. A
             difference elsewhere in its `effects` does not count. Without `effects`, such a
             difference counts for the next case that applies.
-        stand_in: Deprecated, and ignored. Clusters run the student's own function.
         mistaken_calls: If given, gets a solution's effects in all calls, and picks the calls that
             the solution has mistaken for this case. They count here instead of for their own case.
     """
@@ -95,13 +93,7 @@ class Criterion(Struct, frozen=True):
     applies: Callable[[RecordedCall], bool]
     effects: tuple[str, ...] = ()
     aspect: Callable[[RecordedCall, Effects], object] | None = None
-    stand_in: Callable[..., Any] | None = None
     mistaken_calls: Callable[[Mapping[RecordedCall, Effects]], list[RecordedCall]] | None = None
-
-    def __post_init__(self) -> None:
-        if self.stand_in is not None:
-            message = "stand_in is deprecated and ignored; write Criterion(…) without it"
-            warnings.warn(message, DeprecationWarning, stacklevel=2)
 
     def __repr__(self) -> str:
         return summary(self, "name", "points")

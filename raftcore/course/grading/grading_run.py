@@ -1,6 +1,6 @@
 """The random runs on which the points of an exercise depend.
 
-Points stay the same through 1.x, while hunts may gain focuses, kinds of faults and verbs. So these
+Saved work keeps its points, while hunts may gain focuses, kinds of faults and verbs. So these
 runs draw only from the lists below. Any change to a list, or to its order, changes the runs.
 """
 

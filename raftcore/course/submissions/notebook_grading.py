@@ -1,7 +1,6 @@
 """Grades an exercise in a notebook, whose executed cells are checked like a submission."""
 
 import sys
-import warnings
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -16,22 +15,18 @@ from raftcore.vocabulary.public import public_function
 
 
 @public_function
-def grade(seed: int | None = None, **solution: Callable[..., Any]) -> grading.Report:
+def grade(**solution: Callable[..., Any]) -> grading.Report:
     """Grade a student's function: `grade(answer_request_vote=mine)`. Takes about 5 s.
 
     A function gets no points if it is far too slow, or if the teacher's command would not find it
     in this notebook or would refuse its imports.
 
     Args:
-        seed: Deprecated, and ignored. The calls and runs are always the same.
         **solution: The function, under the name of its rule.
 
     Raises:
         ConfigError: The exercise is unknown, or the function does not accept the rule's arguments.
     """
-    if seed is not None:
-        message = "the seed of grade is deprecated and ignored; pass only the function"
-        warnings.warn(message, DeprecationWarning, stacklevel=3)
     exercise = find_exercise(solution)
     report = grading.grade(**solution)
     try:

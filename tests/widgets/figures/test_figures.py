@@ -395,7 +395,7 @@ def test_a_path_through_the_model_has_figures(figure: str) -> None:
 
 def test_the_positions_of_a_timelines_traces_do_not_depend_on_the_leaders():
     names = [drawn.name for drawn in timeline(eventful()).data]
-    commit_names = [*eventful().server_ids, "leader", "restarts", "names at the ends"]
+    commit_names = [*eventful().server_ids, "restarts", "names at the ends"]
     first_names = ["bars", "points", *commit_names, None, "answered"]
     assert names[: len(first_names)] == first_names
 

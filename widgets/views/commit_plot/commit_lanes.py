@@ -146,26 +146,6 @@ def _steps_during(leadership: LanePeriod, steps: list[Step]) -> list[Step]:
     return [*start, *steps[first:last], *gap]
 
 
-def leader_steps(lines: Mapping[ServerId, list[Step]], lanes: list[CommitLane]) -> list[Step]:
-    """The commit index of each moment's newest leader, with a gap after each leadership."""
-    leaderships = sorted(
-        (period["begin_ms"], period["term"], end_of(period), lane["servers"][0])
-        for lane in lanes
-        for period in lane["periods"]
-        if period["kind"] == "leads"
-    )
-    steps: list[Step] = []
-    next_begin_ms = inf
-    for begin_ms, _, end_ms, name in reversed(leaderships):
-        until_ms = min(end_ms, next_begin_ms)
-        first_steps = [(begin_ms, index) for at_ms, index in lines[name] if at_ms <= begin_ms]
-        later_steps = [step for step in lines[name] if begin_ms < step[0] <= until_ms]
-        gap = [(until_ms, None)] if until_ms < inf else []
-        steps = [*first_steps[-1:], *later_steps, *gap, *steps]
-        next_begin_ms = begin_ms
-    return steps
-
-
 def _period(
     kind: PeriodKind, from_ms: float, to_ms: float, labels: Sequence[str], term: Term | None = None
 ) -> LanePeriod:

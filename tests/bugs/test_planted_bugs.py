@@ -187,4 +187,4 @@ def test_catalogue_lists_all_planted_bugs() -> None:
 
 
 def row(bug: PlantedBug) -> str:
-    return f"| {bug.number} | {bug.name} | {bug.description} | {bug.property} | {bug.seen_in} |"
+    return f"| {bug.number} | {bug.description} | {bug.property} | {bug.seen_in} |"

@@ -141,7 +141,6 @@ def test_independent_crashes_favour_a_larger_cluster():
 
 
 @pytest.mark.slow
-@needs_pysyncobj
 @pytest.mark.filterwarnings("ignore:longest_wait_ms largely")  # the page explains it
 def test_studies_page_examples_run(tmp_path, monkeypatch):
     """With fewer runs, and in one process, since each takes a second to start."""

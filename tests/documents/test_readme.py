@@ -64,7 +64,8 @@ def test_the_test_in_the_readme_passes():
 
 def test_the_example_story_is_written_and_its_captions_are_true(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    (example,) = examples((ROOT / "docs" / "teach" / "stories.md").read_text(encoding="utf-8"))
+    example, built_in = examples((ROOT / "docs/teach/stories.md").read_text(encoding="utf-8"))
+    exec(built_in, {})
     names: dict[str, object] = {}
     exec(example, names)
     waiting, elected, written = (names["cluster"].fork(step.at_ms).view for step in names["steps"])

@@ -8,11 +8,8 @@ and the messages of Figure 2. Its packages form these groups:
 - Checking (core): checks, facts, explain, fuzz, bugs, user_code
 - Your own Raft (optional): nodes, conformance
 - Course (optional): course
-- Extras (optional, fixes only): live, study, modelcheck
+- Extras (optional): live, study, modelcheck
 - Support (private): cli, workers, _support, _version
-
-Only some of these names are stable; the others are provisional, and may change in a minor
-release. docs/use/reference/stability.md lists the stable ones.
 
 Examples:
     >>> from raftcore import Cluster

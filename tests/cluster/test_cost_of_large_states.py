@@ -86,15 +86,17 @@ def test_savepoints_allocate_in_proportion_to_the_events(
     assert sum(allocated_bytes[:-1]) < 600 * len(cluster.trace)
 
 
-def test_savepoints_for_undo_are_rarer_if_they_are_large():
+def test_savepoints_for_undo_are_rarer_if_they_are_large(monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(simulation, "SAVEPOINT_EVERY", 100)
+    monkeypatch.setattr(savepoints, "SAVEPOINT_EVERY", 100)
     cluster = Cluster(3, seed=1)
     cluster.run_until_elected()
-    cluster.start_workload(rate=8_000, clients=800, open_loop=True)
-    cluster.run_for(100)
+    waiting_clients(cluster)
+    cluster.run_for(300)
     run = cluster._simulation
     run.prepare_undo()
     [savepoint] = run._undo_savepoints
-    while len(cluster.trace) < savepoint.position + 3_000:
+    while len(cluster.trace) < savepoint.position + 100:
         cluster.run_for(1)
     run.prepare_undo()
     assert run._undo_savepoints[-1] is savepoint

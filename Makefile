@@ -64,7 +64,7 @@ help:
 	@echo 'make wheel-check   check that the lab installs without a compiler, for each supported Python and system'
 	@echo 'make fuzz     test Raft in $(RUNS) random runs'
 	@echo 'make mutants  change the code in small ways, and list changes that no test detects (SINCE=main SAMPLE=200, or PACKAGE=raftcore/storage)'
-	@echo 'make bench    measure speed, and write docs/benchmarks.md; or compare: AGAINST=main ONLY="simulate frame" REPEAT=9'
+	@echo 'make bench    measure speed, and write docs/benchmarks.md; or compare: AGAINST=main ONLY="everyday frame" REPEAT=9'
 	@echo 'make bench-search  hunt every planted bug five times, which can take an hour (ONLY="7 27c")'
 	@echo 'make pictures make the pictures of README.md in a real browser'
 	@echo 'make tidy     format the code, write generated files, and clear the outputs of tracked notebooks'

@@ -37,6 +37,14 @@ def test_a_figure_that_another_commit_lacks_is_not_compared() -> None:
     assert rows[2:] == ["| Undo | 2 ms (2–2) | not measured |  |"]
 
 
+def test_a_row_says_how_much_more_a_long_run_costs_than_a_short_one() -> None:
+    saves = [Figure("saving", value, "ms", short) for value, short in [(30, 2), (90, 1), (20, 9)]]
+    assert table([*saves, *undos(2)], {}).splitlines()[2:] == [
+        "| saving | 30 ms (20–90) | 2 ms (15.0 times) |",
+        "| Undo | 2 ms (2–2) |  |",
+    ]
+
+
 def test_another_tree_gets_the_same_data(tmp_path: Path) -> None:
     probe = """
 from helpers.paths import SHARED

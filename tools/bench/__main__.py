@@ -12,15 +12,14 @@ from tools.bench.figures import Figure, table
 from tools.bench.runner import ROOT, export_commit, git, run_once
 
 BENCHMARKS = {
+    "everyday": "tools.bench.everyday:calls",
+    "what-breaks": "tools.bench.core:changed_rules",
     "browser": "tools.bench.jupyterlab:browser",
     "large-browser": "tools.bench.jupyterlab:large_browser",
     "frame": "tools.bench.lab:frame",
     "frame-by-size": "tools.bench.lab:frame_by_size",
     "undo": "tools.bench.lab:undo",
-    "export": "tools.bench.lab:export",
-    "simulate": "tools.bench.core:simulate",
     "large-cluster": "tools.bench.core:large_cluster",
-    "recording": "tools.bench.core:recording",
     "hunt": "tools.bench.core:hunting",
     "grade": "tools.bench.core:grading",
     "live": "tools.bench.core:live",
@@ -39,7 +38,9 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     known = ", ".join(BENCHMARKS)
     parser = argparse.ArgumentParser(prog="python -m tools.bench", description=__doc__)
     parser.add_argument("names", nargs="*", help=f"run only some of: {known}")
-    parser.add_argument("--against", metavar="COMMIT", help="also measure this commit")
+    parser.add_argument(
+        "--against", metavar="COMMIT", help="also measure this commit, and print the comparison"
+    )
     parser.add_argument("--repeat", type=int, default=REPEAT, help="runs of each benchmark")
     options = parser.parse_args(arguments)
     for name in options.names:
@@ -97,9 +98,9 @@ def main() -> None:
     else:
         figures = measure(names, [ROOT], options.repeat)
         others = {}
-    results = f"{table(figures[ROOT], others)}\n\n{caption}"
-    print(results)
+    print(f"{table(figures[ROOT], others)}\n\n{caption}")
     if is_full_run(options):
+        results = f"{table(figures[ROOT], {})}\n\n{caption}"
         page = with_results(PAGE.read_text(encoding="utf-8"), results)
         PAGE.write_text(page, encoding="utf-8", newline="\n")
         print(f"Wrote {PAGE.relative_to(ROOT)}. Check that its text still agrees with the table.")

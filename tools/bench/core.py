@@ -9,13 +9,14 @@ from tempfile import TemporaryDirectory
 
 from solutions.exercises import solutions
 
-from raftcore import Cluster
+from raftcore import Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.consensus.state import NodeState
+from raftcore.course import what_breaks
 from raftcore.course.grading import EXERCISES, grade
 from raftcore.fuzz import hunt
 from raftcore.live import LiveCluster
 from raftcore.live.benchmark import measure
-from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary.scenario import MAX_SERVERS
 from tools.bench.figures import Figure, processor_s
 from tools.bench.runner import ROOT
@@ -31,13 +32,6 @@ def busy_cluster() -> Cluster:
     return cluster
 
 
-def simulate() -> Iterator[Figure]:
-    """The simulator, with a trace."""
-    cluster = busy_cluster()
-    seconds = processor_s(lambda: cluster.run_for(MINUTE_MS))
-    yield Figure("simulating a busy minute", seconds, "s")
-
-
 def large_cluster() -> Iterator[Figure]:
     """The simulator with 51 servers, which get ten writes a second."""
     size = 51
@@ -50,19 +44,28 @@ def large_cluster() -> Iterator[Figure]:
     yield Figure(f"simulating a minute of {size} servers", seconds, "s")
 
 
-def recording() -> Iterator[Figure]:
-    """A first use of the tables, which includes importing pandas, and then saving."""
-    cluster = busy_cluster()
-    cluster.run_for(MINUTE_MS)
+def changed_rules() -> Iterator[Figure]:
+    """A short search, which ends early and shrinks its harm, and a long one, which finds none."""
+    rules_by_verdict = {
+        "unsafe": Rules(start_leading=delete_uncommitted),
+        "no harm found": Rules(start_leading=lead_as_usual),
+    }
+    for verdict, rules in rules_by_verdict.items():
+        seconds = processor_s(partial(_judge, rules, verdict))
+        yield Figure(f'`what_breaks` with the verdict "{verdict}"', seconds, "s")
 
-    def build_tables() -> None:
-        for name in TABLES:
-            getattr(cluster.recording, name)
 
-    yield Figure("all tables of a busy minute, on first use", processor_s(build_tables), "s")
-    with TemporaryDirectory() as folder:
-        seconds = processor_s(lambda: cluster.recording.save(Path(folder, "run.parquet")))
-    yield Figure("saving that recording afterwards", seconds, "s")
+def _judge(rules: Rules, verdict: str) -> None:
+    assert what_breaks(rules).verdict == verdict
+
+
+def delete_uncommitted(me: NodeState) -> None:
+    me.log.replace_from(me.commit_index + 1, [])
+    lead_as_usual(me)
+
+
+def lead_as_usual(me: NodeState) -> None:
+    Rules().start_leading(me)
 
 
 def hunting() -> Iterator[Figure]:

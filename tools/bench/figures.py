@@ -7,11 +7,15 @@ from typing import NamedTuple
 
 
 class Figure(NamedTuple):
-    """One measurement from one run. Those with the same name make a row of the table."""
+    """One measurement from one run. Those with the same name make a row of the table.
+
+    `short_value` is the same measurement for a tenth of the simulated time, if there is one.
+    """
 
     name: str
     value: float
     unit: str
+    short_value: float | None = None
 
 
 def processor_s(work: Callable[[], object]) -> float:
@@ -24,6 +28,9 @@ def processor_s(work: Callable[[], object]) -> float:
 def table(here: Sequence[Figure], others: Mapping[str, Sequence[Figure]]) -> str:
     """A Markdown table of medians and ranges, beside those of other commits if there are any."""
     header = ["what", "median (lowest–highest)"]
+    has_growth = any(figure.short_value for figure in here)
+    if has_growth:
+        header.append("a tenth of the run (growth)")
     for commit in others:
         header += [f"at {commit}", f"here / {commit}"]
     rows = [header, ["---"] * len(header)]
@@ -31,6 +38,8 @@ def table(here: Sequence[Figure], others: Mapping[str, Sequence[Figure]]) -> str
     for name, unit in units.items():
         values = _values(here, name)
         row = [name, _summary(values, unit)]
+        if has_growth:
+            row.append(_growth(here, name, unit))
         for figures in others.values():
             other_values = _values(figures, name)
             if other_values:
@@ -43,6 +52,17 @@ def table(here: Sequence[Figure], others: Mapping[str, Sequence[Figure]]) -> str
 
 def _values(figures: Sequence[Figure], name: str) -> list[float]:
     return [figure.value for figure in figures if figure.name == name]
+
+
+def _growth(figures: Sequence[Figure], name: str, unit: str) -> str:
+    """The median of the short run, and how many times as much the long run costs."""
+    short_values = [
+        figure.short_value for figure in figures if figure.name == name and figure.short_value
+    ]
+    if not short_values:
+        return ""
+    factor = median(_values(figures, name)) / median(short_values)
+    return f"{_rounded(median(short_values))} {unit} ({factor:.1f} times)"
 
 
 def _summary(values: list[float], unit: str) -> str:

@@ -5,16 +5,14 @@ The benchmarks hold the playhead's lock, so that the player's own thread does no
 
 import gc
 from collections.abc import Iterator, MutableMapping
-from pathlib import Path
 from random import Random
 from statistics import fmean, median
-from tempfile import TemporaryDirectory
 from typing import Any
 
 from raftcore import Cluster
 from tools.bench.core import MINUTE_MS, busy_cluster
 from tools.bench.figures import Figure, processor_s
-from widgets import Lab, to_html
+from widgets import Lab
 from widgets.play.player import Player
 
 FRAMES = 300
@@ -99,12 +97,3 @@ def undo() -> Iterator[Figure]:
             frame_s = processor_s(player.publish)
             times_s.append(undo_s + frame_s)
     yield Figure(f"Undo after three busy minutes, mean of {UNDOS}", 1_000 * fmean(times_s), "ms")
-
-
-def export() -> Iterator[Figure]:
-    """Writing a run as a page."""
-    cluster = busy_cluster()
-    cluster.run_for(MINUTE_MS)
-    with TemporaryDirectory() as folder:
-        seconds = processor_s(lambda: to_html(cluster, Path(folder, "run.html")))
-    yield Figure("`to_html` of a busy minute", seconds, "s")

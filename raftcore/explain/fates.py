@@ -9,6 +9,7 @@ identified by its index and term. A "holder" is a server whose log has the entry
 
 from enum import StrEnum
 
+from raftcore._support.last_call import cache_last_call
 from raftcore._support.reprs import short_repr
 from raftcore.explain.connectivity import has_enough_support, voters_for
 from raftcore.explain.eligible_leaders import has_quorum_from
@@ -171,10 +172,11 @@ def _holds(server: ServerView, index: Index, term: Term) -> bool:
     return holds(server.log, index) and has_entry(server.log, index, term)
 
 
-def _electable_servers(view: ClusterView) -> list[ServerView]:
+@cache_last_call
+def _electable_servers(view: ClusterView) -> tuple[ServerView, ...]:
     """The servers whose logs a quorum would find up to date, once all faults are repaired."""
     servers = view.servers.values()
-    return [server for server in servers if has_quorum_from(server, voters_for(view, server))]
+    return tuple(server for server in servers if has_quorum_from(server, voters_for(view, server)))
 
 
 def _electable_holders(view: ClusterView, index: Index, term: Term) -> list[ServerView]:

@@ -6,6 +6,7 @@ Two servers are connected unless their link is cut, too lossy or too slow; the e
 
 from collections.abc import Collection, Container, Sequence
 
+from raftcore._support.last_call import cache_last_call
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.connection import LinkProblem, link_problem
@@ -52,6 +53,7 @@ def possible_followers(view: ClusterView, leader: ServerView) -> list[ServerId]:
     return [name for name in names if view.servers[name].current_term <= leader.current_term]
 
 
+@cache_last_call
 def can_commit(view: ClusterView, leader: ServerView) -> bool:
     """Whether a quorum can hear this leader, answer it in time, and is in no later term."""
     return is_running(leader) and is_quorum(leader.configuration, possible_followers(view, leader))

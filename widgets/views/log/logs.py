@@ -11,6 +11,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from raftcore._support.last_call import cache_last_call
 from raftcore.explain.fates import Fate, entry_fate, fate_wordings, may_have_lost
 from raftcore.facts.logs import first_conflict, holds
 from raftcore.facts.reach import can_commit, connected_groups, cut_off_from_majority
@@ -93,6 +94,7 @@ def _is_placeholder(entry: Entry) -> bool:
     return False
 
 
+@cache_last_call
 def extent(view: ClusterView) -> range:
     """The indexes from the first entry that any log holds to the end of the longest log."""
     logs = [server.log for server in view.servers.values()]
@@ -101,6 +103,7 @@ def extent(view: ClusterView) -> range:
     return range(base + 1, end + 1)
 
 
+@cache_last_call
 def most_up_to_date(view: ClusterView) -> LogView:
     """The log with the latest last term, and of several such logs the longest (§5.4.1)."""
     logs = [server.log for server in view.servers.values()]

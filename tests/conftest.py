@@ -43,7 +43,7 @@ gc.disable()  # until all tests are collected
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
-        "--rewrite", action="store_true", help="update the transcripts and golden files"
+        "--rewrite", action="store_true", help="update the transcripts, golden files and records"
     )
     parser.addoption(
         "--without-quick", action="store_true", help="leave out the tests in tests/quick.txt"

@@ -1,4 +1,4 @@
-"""The experiment of "Raft Refloated" (Howard et al., 2015), which compares timers for candidates."""
+"""The experiment of "Raft Refloated" (Howard et al., 2015) on the timers of candidates."""
 
 from random import Random
 

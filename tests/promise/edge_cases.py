@@ -3,12 +3,12 @@
 from pathlib import Path
 
 import pandas as pd
-from helpers.stable_names import PROVISIONAL_PARTS, stable_members
+from helpers.public_interface import own_members
 
 from promise.facts import Facts, lines, outcome, run_summary, summary
 from promise.runs import PRESETS, SETTINGS, common_names
 from promise.tables import ONLY_TYPES
-from raftcore import PRODUCTION, Cluster, Config
+from raftcore import PRODUCTION, Cluster, Config, Recording
 from raftcore.course.classroom.course_file import load_course
 
 NUMBERS = (-1, 0, 0.5, 1, 2, 1_000)
@@ -134,10 +134,10 @@ def unfinished_table_facts() -> Facts:
 
 
 def column_facts(moment: str, cluster: Cluster) -> Facts:
-    for title in stable_members()["raftcore.Recording"]:
+    for title in own_members(Recording):
         table = getattr(cluster.recording, title)
         if title == "events" or not isinstance(table, pd.DataFrame):  # a release may add events
             continue
         for name, column in table.items():
-            if name not in (*ONLY_TYPES, *PROVISIONAL_PARTS.get(f"Recording.{title}", [])):
+            if name not in ONLY_TYPES:
                 yield f"{moment}: {title}.{name}", f"{column.dtype}, {summary(column.tolist())}"

@@ -8,10 +8,10 @@ from pathlib import PurePath
 from typing import Any, TypeAlias
 
 import pandas as pd
-from helpers.stable_names import STABLE_NAMES
 from msgspec import Struct
 from msgspec.structs import fields
 
+import raftcore
 from raftcore import Cluster, LogEntry, RaftLabError, Refused
 from raftcore.trace.identity import is_behaviour, run_digest
 
@@ -70,21 +70,20 @@ def run_summary(cluster: Cluster) -> str:
 
 
 def outcome(expression: str, names: dict[str, Any]) -> str:
-    """The value of an expression, or the stable classes of the error that it raises."""
+    """The value of an expression, or the public classes of the error that it raises."""
     try:
         return as_text(eval(expression, names))
     except (RaftLabError, Refused, LookupError, OSError) as error:
-        return "raises " + ", ".join(stable_bases(type(error)))
+        return "raises " + ", ".join(public_bases(type(error)))
 
 
-def stable_bases(kind: type) -> list[str]:
+def public_bases(kind: type) -> list[str]:
     return [
         base.__name__
         for base in kind.__mro__
         if base not in (object, BaseException)
         and (
-            base.__module__ in ("builtins", "collections.abc")
-            or base.__name__ in STABLE_NAMES["raftcore"]
+            base.__module__ in ("builtins", "collections.abc") or base.__name__ in raftcore.__all__
         )
     ]
 

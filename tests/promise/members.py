@@ -1,10 +1,11 @@
-"""What stable methods return or raise, and the values of stable attributes."""
+"""What public methods return or raise, and the values of public attributes."""
 
 from collections.abc import Sequence
 from contextlib import closing
 from copy import deepcopy
 
-from helpers.stable_names import stable_members
+from helpers.public_interface import own_members
+from helpers.public_modules import resolve
 
 import widgets
 from promise import application
@@ -13,8 +14,8 @@ from promise.runs import common_names, eventful_run
 from raftcore import FIGURE_2, Cluster, Rules, consensus
 from widgets.course import Challenge
 
-WORDING = ("sentence", "headline", "notice", "halted")
-"""Of these members, only whether they are empty is recorded."""
+ONLY_PRESENCE = ("sentence", "headline", "notice", "halted", "evidence", "view")
+"""These change with wording or a new kind of event, so only whether they are empty is recorded."""
 
 COMMAND_TEXTS = r"""
     SET a 12
@@ -69,7 +70,8 @@ CALLS = """
     client.get("a"), client.get("a", 7), client.set("a", None), client.get("a", 7)
     client.cas("a", None, 1), client.cas("b", None, 1), client.cas("a", True, 2)
     client.append("a", "x"), client.delete("a"), client.delete("a")
-    [(client.get("b", mode=mode), client.now_ms) for mode in ("log", "lease", "stale", None)]
+    [(client.get("b", mode=mode), client.now_ms) for mode in ("log", "stale", None)]
+    client.get("b", mode="lease")
     client.run("GET b", through=cluster.followers[0]), client.sleep(12.5), client.now_ms
     client.call("add", "n", amount=3), client.call("STAMP", 1)
     client.call("add", "n", "3")
@@ -165,10 +167,10 @@ def call_facts() -> Facts:
 
 def attribute_facts(path: str, objects: Sequence[object]) -> Facts:
     assert objects, path
-    for name in stable_members()[path]:
+    for name in own_members(resolve(path)):
         values = [getattr(each, name) for each in objects]
         if not callable(values[0]):
-            yield f"{path}.{name}", summary(map(bool, values) if name in WORDING else values)
+            yield f"{path}.{name}", summary(map(bool, values) if name in ONLY_PRESENCE else values)
 
 
 def member_facts() -> Facts:

@@ -68,6 +68,10 @@ ACTIONS = """
     crash(leader, one); submit("SET a " + "x" * 300_000); run_for(2500)
     set_link(leader, create_server(), delay_ms=(400, 450)); add_server("S4"); run_for(6000)
     start_workload(rate=300, keys=100)
+    start_workload(clients=2, always_busy=True, value_bytes=50)
+    start_workload(clients=1, rate=100, open_loop=True); crash(leader)
+    start_workload(counter, sticky_reads=True)
+    crash(one); wipe(one); restart(one)
 """
 """Each line acts on a busy cluster. `one` and `other` are followers, and `message` is in flight."""
 
@@ -104,6 +108,11 @@ SETTINGS = """
     session_timeout_ms=150
     client_retry_ms=70, client_limit_ms=200
     size=1, delay_ms=(0, 0), sync_ms=0
+    no_op=False
+    fast_backtracking=False, loss=0.1
+    bandwidth_mbps=0.1
+    bandwidth_mbps=0.1, overload_protection=False
+    regions={"us": ["S1", "S2"], "eu": ["S3"]}, round_trips_ms={("us", "eu"): 40}
 """
 
 PRESETS = {"FIGURE_2": FIGURE_2, "PRODUCTION": PRODUCTION}

@@ -1,11 +1,11 @@
-"""The types and contents of all stable columns, and the files to which tables are exported."""
+"""The types and contents of all columns, and the files to which tables are exported."""
 
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
 import pandas as pd
-from helpers.stable_names import PROVISIONAL_PARTS, stable_members
+from helpers.public_interface import own_members
 
 from promise.facts import Facts, run_summary, summary
 from promise.runs import PRESETS, eventful_run
@@ -19,7 +19,7 @@ ONLY_TYPES = ("sentence", "detail", "evidence", "size_bytes", "version")
 
 def tables_of(cluster: Cluster) -> Iterator[tuple[str, pd.DataFrame]]:
     run = cluster.recording
-    for name in stable_members()["raftcore.Recording"]:
+    for name in own_members(Recording):
         if name == "events":
             yield "Recording.events", run.events[list(map(is_behaviour, run.trace))]
         elif isinstance(table := getattr(run, name), pd.DataFrame):
@@ -42,9 +42,8 @@ def table_facts() -> Facts:
             for title, table in tables_of(cluster):
                 yield f"{preset}: index of {title}", list(table.index.names)
                 for name, column in table.items():
-                    if name not in PROVISIONAL_PARTS.get(title, []):
-                        contents = "any values" if name in ONLY_TYPES else summary(column.tolist())
-                        yield f"{preset}: {title}.{name}", f"{column.dtype}, {contents}"
+                    contents = "any values" if name in ONLY_TYPES else summary(column.tolist())
+                    yield f"{preset}: {title}.{name}", f"{column.dtype}, {contents}"
             if config is FIGURE_2:
                 yield from category_facts(cluster.recording)
     with Cluster(3) as cluster:
@@ -56,7 +55,7 @@ def table_facts() -> Facts:
 
 def category_facts(run: Recording) -> Facts:
     """Users filter by these words, so they count even if no row of this run has them."""
-    for title in stable_members()["raftcore.Recording"]:
+    for title in own_members(Recording):
         if isinstance(table := getattr(run, title), pd.DataFrame):
             for name, column in table.select_dtypes("category").items():
                 for category in column.cat.categories:

@@ -45,7 +45,7 @@ def sampled_facts(topic: str) -> dict[str, str]:
 
 def as_texts(values: Facts) -> dict[str, str]:
     facts = {}
-    # Some runs have unwise settings on purpose, and a renamed name may warn.
+    # Some runs have unwise settings on purpose.
     with TemporaryDirectory() as folder, chdir(folder), warnings.catch_warnings(action="ignore"):
         for name, value in values:
             assert name not in facts, f"two facts are called {name}"

@@ -45,9 +45,9 @@ class KeyMoment(Struct, frozen=True):
     hides_fates: bool = False
 
 
-def at_start(caption: str, *, shows_stores: bool = False) -> list[KeyMoment]:
+def at_start(caption: str) -> list[KeyMoment]:
     """The moment of the question, to which `Prediction` moves every earlier one."""
-    return [KeyMoment(0.0, caption, shows_stores)]
+    return [KeyMoment(0.0, caption)]
 
 
 def at_end(run: Cluster, caption: str, *, shows_stores: bool = False) -> list[KeyMoment]:

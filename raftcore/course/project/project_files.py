@@ -100,6 +100,12 @@ def read_sources(main: Path) -> dict[str, bytes]:
     return _go_files(main) if main.suffix == ".go" else _python_files(main)
 
 
+def decode_source(source: bytes) -> str:
+    """The text of a student's file, without a byte order mark and with Unix line ends."""
+    # Replace invalid bytes, since an é in a comment may have another encoding.
+    return re.sub(r"\r\n?", "\n", source.decode("utf-8-sig", errors="replace"))
+
+
 def is_starter(file: Path, name: str) -> bool:
     """Whether there is a starter of this name, to which the file adds nothing but white space."""
     return (STARTERS / name).is_file() and _lines(file) <= _lines(STARTERS / name)
@@ -120,7 +126,7 @@ def _python_files(main: Path) -> dict[str, bytes]:
     siblings = sorted(main.parent.iterdir())
     for importer in source_files:  # the loop appends to this list
         lines = (line for line in importer.read_bytes().splitlines() if b"import" in line)
-        words = set(re.findall(r"\w+", b" ".join(lines).decode(errors="replace"))) - {"raftcore"}
+        words = set(re.findall(r"\w+", decode_source(b" ".join(lines)))) - {"raftcore"}
         # Any word on an import line may name a file or a package in the main file's folder.
         imported_files = [
             file

@@ -10,10 +10,11 @@ import sys
 import tempfile
 import weakref
 from collections.abc import MutableMapping
+from io import StringIO
 from pathlib import Path
 
 from raftcore._support.reprs import short_repr
-from raftcore.course.project.project_files import NO_RAFT, is_raft, read_sources
+from raftcore.course.project.project_files import NO_RAFT, decode_source, is_raft, read_sources
 from raftcore.course.project.python_loader import STEP_S, load_node
 from raftcore.nodes import Node, Program
 from raftcore.user_code.node_plugin import NodeType
@@ -90,7 +91,7 @@ def _load_python(main: str, sources: dict[str, bytes]) -> type[Node]:
     don't reread a file that may have been edited since.
     """
     for name, text in sources.items():  # for tracebacks
-        lines = text.decode(errors="replace").splitlines(keepends=True)
+        lines = StringIO(decode_source(text)).readlines()
         linecache.cache[name] = (len(text), None, lines, name)
     node: type[Node] = limited(load_node, STEP_S, main)(main, sources)
 

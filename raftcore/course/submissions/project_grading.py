@@ -12,7 +12,13 @@ from msgspec.structs import replace
 from raftcore._support.printable import printable
 from raftcore.course.grading.report import Report
 from raftcore.course.project import grade_part, no_points
-from raftcore.course.project.project_files import GO_PROTOCOL, NO_RAFT, SubmittedRaft, find_raft
+from raftcore.course.project.project_files import (
+    GO_PROTOCOL,
+    NO_RAFT,
+    SubmittedRaft,
+    decode_source,
+    find_raft,
+)
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.project_build import server_command
 from raftcore.course.submissions.project_program import SubmittedProgram
@@ -102,7 +108,7 @@ def _with_files(outcome: Outcome, raft: SubmittedRaft) -> Outcome:
     """Add which file was graded, the source code, and remarks about copied code."""
     ignored_note = f", and not {', '.join(raft.ignored)}" if raft.ignored else ""
     sources = {
-        name: text.decode(errors="replace")
+        name: decode_source(text)
         for name, text in raft.sources.items()
         if name != "protocol.go" or text != GO_PROTOCOL.read_bytes()
     }

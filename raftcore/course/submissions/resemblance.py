@@ -14,6 +14,7 @@ from functools import cache
 from hashlib import sha256
 from pathlib import Path
 
+from raftcore.course.project.project_files import decode_source
 from raftcore.course.submissions.source_text import MAX_CODE_LENGTH, parse_quietly
 
 FINGERPRINTS = Path(__file__).with_name("fingerprints.json")
@@ -72,7 +73,7 @@ def passages(sources: Mapping[str, bytes]) -> set[str]:
     """The hashes of all passages in these Python and Go files, which are given by name."""
     hashes = set[str]()
     for name, source in sources.items():
-        text = source.decode("utf-8-sig", errors="replace")
+        text = decode_source(source)
         if name.endswith(".go"):
             size = GO_PASSAGE
             tokens = _GO_TOKEN.finditer(text)

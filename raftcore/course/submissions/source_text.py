@@ -16,6 +16,8 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import astuple, replace
 
+from raftcore.course.project.project_files import decode_source
+
 MAGIC = re.compile(r"^[ \t]*([%!].*|\w+ *= *[%!].*|[\w.]*\?\??[\w.]*[ \t]*)$", re.MULTILINE)
 """A line for IPython, such as `%time`, `!ls`, `files = !ls` or `grade?`."""
 
@@ -99,8 +101,7 @@ def read_submission(files: Iterable[Path]) -> list[SourceCell]:
 
 
 def _cells_of(file: Path, name: str) -> Iterator[SourceCell]:
-    # Replace invalid bytes, since an é in a comment may have another encoding.
-    text = file.read_text(encoding="utf-8-sig", errors="replace")
+    text = decode_source(file.read_bytes())
     if "\0" in text[:10]:
         raise UnicodeError
     if file.suffix == ".py":

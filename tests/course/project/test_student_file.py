@@ -1,11 +1,13 @@
 """`load_raft` uses a student's file as it is now, and its errors name the line."""
 
 import gc
+import linecache
 import logging
 import shutil
 import sys
 import traceback
 from pathlib import Path
+from random import Random
 
 import pytest
 from helpers.needs import needs_go
@@ -144,3 +146,18 @@ def test_a_loaded_node_may_have_a_breakpoint(python_file: Path, monkeypatch):
     monkeypatch.setattr(sys, "breakpointhook", lambda: print("stopped"))
     edit(python_file, "self.log = []", "self.log = []; breakpoint()")
     assert printed_by(load_raft(python_file)) == {"stopped"}
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_tracebacks_have_the_files_lines_however_it_was_saved(python_file: Path, seed: int):
+    random = Random(seed)
+    lines = python_file.read_text(encoding="utf-8").split("\n")[:-1]
+    # Python ends no line at these, but `str.splitlines` does.
+    lines.insert(0, "# one" + random.choice(" \f\v\x1c\x85\u2028") + "two")
+    python_file.write_text(
+        "\n".join(lines) + "\n",
+        encoding=random.choice(["utf-8", "utf-8-sig"]),
+        newline=random.choice(["\n", "\r\n", "\r"]),
+    )
+    load_raft(python_file)
+    assert linecache.getlines(python_file.name) == [f"{line}\n" for line in lines]

@@ -30,6 +30,8 @@ def time_after(start_ms: float, duration_ms: float) -> float:
 
     >>> time_after(0.1, 0.2), time_after(0.0, 1 / 3)
     (0.3, 0.3333333333333333)
+    >>> time_after(0.14, 1.0)  # a whole duration is added as it is
+    1.1400000000000001
     """
     sum_ms = start_ms + duration_ms
     # Saved runs repeat their programs' sleeps and their tasks' code, and need the same times.

@@ -6,6 +6,7 @@ from tempfile import TemporaryDirectory
 
 from msgspec.structs import replace
 
+from raftcore.cluster.viewers import viewer
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.grade import grade_solution, no_points
 from raftcore.course.grading.report import Report
@@ -97,7 +98,10 @@ def _replay_page(report: Report, connection: Connection) -> bytes:
     widgets are not installed.
     """
     with TemporaryDirectory() as folder, suppress(ControlError, RuleError):
+        if report.counterexample is None:
+            return b""
         page = Path(folder, "replay.html")
-        report.to_html(page)
+        # `report.to_html` would print notes for the student among the teacher's lines.
+        viewer("html")(report.counterexample.cluster(), page)
         return b"" if connection.broken else page.read_bytes()
     return b""

@@ -86,6 +86,48 @@ def test_savepoints_allocate_in_proportion_to_the_events(
     assert sum(allocated_bytes[:-1]) < 600 * len(cluster.trace)
 
 
+@pytest.mark.parametrize("grow", [waiting_clients, many_sessions, many_large_keys])
+def test_copies_of_the_monitor_alone_allocate_in_proportion_to_the_events(
+    grow: Callable[[Cluster], None], monkeypatch: pytest.MonkeyPatch
+):
+    """With snapshots the world may stay small, so its copies don't space those of the monitor."""
+    monkeypatch.setattr(cluster_checks, "MONITOR_EVERY", 1)
+    cluster = Cluster(3, seed=1, snapshot_every=20)
+    cluster.run_until_elected()
+    grow(cluster)
+    checks = cluster._simulation.checks
+    allocated_bytes = []
+    while len(cluster.trace) < 2_000:
+        cluster.run_for(2)
+        checks.check()
+        tracemalloc.start()
+        try:
+            checks.take_savepoint()
+            allocated_bytes.append(tracemalloc.get_traced_memory()[0])
+        finally:
+            tracemalloc.stop()
+        # At any moment, only the latest copy may be ahead of the events.
+        assert sum(allocated_bytes) - max(allocated_bytes) < 600 * len(cluster.trace)
+    assert checks.saved_monitor() is not None
+
+
+@pytest.mark.parametrize("grow", [waiting_clients, many_sessions, many_large_keys])
+def test_a_copy_of_the_monitor_knows_how_much_it_allocated(grow: Callable[[Cluster], None]):
+    cluster = Cluster(3, seed=1)
+    cluster.run_until_elected()
+    grow(cluster)
+    for duration_ms in (100, 500):
+        cluster.run_for(duration_ms)
+        monitor = cluster._simulation.checks.update_monitor()
+        tracemalloc.start()
+        try:
+            saved = monitor.saved()
+            allocated_bytes, _ = tracemalloc.get_traced_memory()
+        finally:
+            tracemalloc.stop()
+        assert allocated_bytes / 4 < saved.saved_bytes < allocated_bytes * 4
+
+
 def test_savepoints_for_undo_are_rarer_if_they_are_large(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(simulation, "SAVEPOINT_EVERY", 100)
     monkeypatch.setattr(savepoints, "SAVEPOINT_EVERY", 100)

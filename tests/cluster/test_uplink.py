@@ -83,6 +83,26 @@ def test_a_full_queue_drops_messages_and_leaves_the_others_alone():
     assert len(sender.deliveries()) == MAX_QUEUED_MESSAGES + 1
 
 
+@pytest.mark.parametrize("seed", range(4))
+def test_a_message_is_dropped_exactly_when_a_thousand_others_still_wait(seed: int):
+    """The queue never empties, and each millisecond makes room for one message."""
+    random = Random(seed)
+    sender = Sender()
+    sender.send(0, "S2", 600)
+    accepted_count = 600
+    dropped_count = at_ms = 0
+    for _ in range(20):
+        at_ms += random.randint(1, 150)
+        count = random.randint(100, 200)
+        sender.send(at_ms + 0.5, "S2", count)
+        room = 1_000 - (accepted_count - at_ms)
+        accepted_count += min(count, room)
+        dropped_count += max(count - room, 0)
+        assert sum(isinstance(event, MessageDropped) for event in sender.events) == dropped_count
+    assert dropped_count > 0
+    assert len(sender.deliveries()) == accepted_count
+
+
 def test_a_copy_for_a_fork_has_its_own_queues():
     sender = Sender()
     sender.send(0, "S2", 3)

@@ -99,7 +99,7 @@ CAUGHT = [
         mistakes.RepliesWithoutMatchIndex,
         "divergent-logs",
         NO_ANSWER,
-        [r"1,\d{3} ms"],
+        [r"a wait of 1(\.\d+)? s"],
     ),  # gives up early
     (mistakes.AppliesFromZero, "agreement", WRONG_APPLY, ["index 0", "index 1"]),
     (

@@ -15,7 +15,7 @@ from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.paths import check_path
+from raftcore.vocabulary.paths import check_export_path
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.times import is_later, precise_time
@@ -123,9 +123,10 @@ class Story:
 
         Raises:
             ConfigError: The path is invalid, or there is not exactly one link for each step.
+            FileError: The file is a saved recording. Nothing is written.
             OSError: The file can't be written.
         """
-        target = check_path(path)
+        target = check_export_path(path)
         state = caption_state(StoryProgress(self.title, self.steps), arrived=False)
         if links is None:
             for step in state["steps"]:

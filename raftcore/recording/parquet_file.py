@@ -36,12 +36,12 @@ from raftcore.vocabulary.migrations.recordings import (
     migrate_recorded_scenario,
     warn_of_untyped_commands,
 )
+from raftcore.vocabulary.paths import PARQUET
 from raftcore.vocabulary.scenario import Scenario, check_scenario, listed_settings
 
 FORMAT = "raftlab recording"
 VERSION = 12
 
-PARQUET = b"PAR1"
 _HEADER = b"raftlab"
 _CHECKSUM = b"raftlab_checksum"
 _BLANK_CHECKSUM = b"0" * 8

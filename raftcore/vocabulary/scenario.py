@@ -38,7 +38,7 @@ from raftcore.vocabulary.migrations.scenarios import (
     is_file_of_1_x,
     migrate_scenario_file,
 )
-from raftcore.vocabulary.paths import check_path
+from raftcore.vocabulary.paths import check_export_path, check_path
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.regions import check_placement
 from raftcore.vocabulary.scalars import as_float, int_argument
@@ -270,10 +270,11 @@ class Scenario(
         """Write the scenario to a JSON file, atomically.
 
         Raises:
+            FileError: The file is a saved recording. Nothing is written.
             OSError: The file can't be written.
         """
         text = self.to_json().encode()
-        save_atomically(check_path(path), lambda file: file.write_bytes(text))
+        save_atomically(check_export_path(path), lambda file: file.write_bytes(text))
 
     @classmethod
     def load(cls, path: str | Path) -> "Scenario":

@@ -199,6 +199,13 @@ def setting_facts() -> Facts:
             cluster.crash("S1")
             cluster.restart("S1")
         yield "power losses during long writes", run_summary(cluster)
+    # With many queues on one uplink, even another order of additions moves a message in time.
+    for seed in range(4):
+        with Cluster(5, seed, bandwidth_mbps=1) as cluster:
+            cluster.run_until_elected()
+            cluster.start_workload(clients=20, always_busy=True, value_bytes=700)
+            cluster.run_for(1_500)
+            yield f"many queues on one uplink, seed {seed}", run_summary(cluster)
 
 
 def eventful_run(config: Config) -> Cluster:

@@ -99,6 +99,6 @@ def test_shift_enter_leaves_a_question_in_view_with_its_picture(notebook: Page, 
     run_cell(notebook, text)
     expect(notebook.locator(".rl-situation [data-log=S1]")).to_be_visible(timeout=LIMIT_MS)
     question = notebook.locator(".rl-prediction")
-    expect(question).to_contain_text("the cluster above", timeout=LIMIT_MS)
+    expect(question).to_contain_text("the cluster pictured above", timeout=LIMIT_MS)
     for part in (notebook.locator(".rl-situation"), question):
         expect(part).to_be_in_viewport(ratio=0.98, timeout=LIMIT_MS)

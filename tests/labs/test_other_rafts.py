@@ -31,9 +31,8 @@ def code_of_answers() -> str:
     text = "\n".join(cell.source for cell in nbformat.read(LABS / LAB, 4).cells)
     imports = re.findall(r"^from raftcore.*", text, re.MULTILINE)
     classes = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
-    return "\n".join(
-        [*imports, cells_with("QUICK = ", "def find_new_mistake", "def check"), *classes]
-    )
+    check = cells_with("QUICK = ", "def find_new_mistake", "def check", "check(Tutorial)")
+    return "\n".join([*imports, check, *classes])
 
 
 @pytest.fixture(scope="module")

@@ -102,8 +102,8 @@ def large_browser() -> Iterator[Figure]:
     """The same on a large screen, where the views show more data."""
     size = "{width} x {height}".format_map(LARGE_WINDOW)
     with _notebook(LARGE_WINDOW) as page:
-        for name, value, unit in _measure(page):
-            yield Figure(f"at {size}, {name}", value, unit)
+        for figure in _measure(page):
+            yield figure._replace(name=f"at {size}, {figure.name}")
 
 
 def _measure(page: Page) -> Iterator[Figure]:

@@ -152,13 +152,15 @@ def _steps_by_term(run: Run) -> list[Step]:
     from raftcore.fuzz.reports.terms.chapter import captions  # noqa: PLC0415
     from raftcore.fuzz.reports.terms.teller import tell_terms  # noqa: PLC0415
 
-    told = list(simulation_of(run).captions) if isinstance(run, Cluster) else []
-    told_ms = told[-1][0] if told else -inf  # The cluster may have run on since then.
+    timed_texts = list(simulation_of(run).captions) if isinstance(run, Cluster) else []
+    told_ms = timed_texts[-1][0] if timed_texts else -inf  # The cluster may have run on since then.
     passages = captions(tell_terms(run.trace))
-    told += [(passage.at_ms, passage.text) for passage in passages if passage.at_ms > told_ms]
-    if not told:
+    timed_texts += [
+        (passage.at_ms, passage.text) for passage in passages if passage.at_ms > told_ms
+    ]
+    if not timed_texts:
         raise ConfigError("this run has no election yet, so there is nothing to tell; let it run")
-    return [Step(at_ms, caption, show=("ring", "logs")) for at_ms, caption in told]
+    return [Step(at_ms, caption, show=("ring", "logs")) for at_ms, caption in timed_texts]
 
 
 def _step_problem(run: Run, step: Step, earliest_ms: float) -> str:

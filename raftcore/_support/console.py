@@ -168,7 +168,8 @@ class _LogWriter(_StandIn):
 
 def _is_console(stream: object) -> bool:
     """Whether this is one of the standard streams themselves, rather than a file or a stand-in."""
-    originals = [each.original for each in (sys.stdout, sys.stderr) if isinstance(each, _Stream)]
+    outputs = (sys.stdout, sys.stderr)
+    originals = [output.original for output in outputs if isinstance(output, _Stream)]
     return stream in (*originals, sys.__stdout__, sys.__stderr__)
 
 

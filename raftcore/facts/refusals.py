@@ -81,7 +81,9 @@ def refusal_at(trace: Trace, position: int) -> Refusal | None:
     server = view.servers[name]
     answer = None
     if step and step.delivery and step.delivery.source == peer:
-        records = (own for own in step.events if isinstance(own, ev.VoteDenied | ev.AppendRefused))
+        records = (
+            record for record in step.events if isinstance(record, ev.VoteDenied | ev.AppendRefused)
+        )
         event = next(records, event)
         server = step.before
         if isinstance(step.message, request_type) and server.reports_log:
@@ -91,7 +93,7 @@ def refusal_at(trace: Trace, position: int) -> Refusal | None:
         reason = Reason.UNKNOWN  # A custom rule has called a current request stale.
     rule = ProgressRule.ACCEPT_ENTRIES if request_type is AppendEntries else ProgressRule.GRANT_VOTE
     recorded = (step.after if step else server).departures
-    departures = {(own.rule, own.peer, own.at_ms): own for own in recorded}
+    departures = {(record.rule, record.peer, record.at_ms): record for record in recorded}
     departure = departures.get((rule, peer, event.at_ms))
     return Refusal(event, server, peer, request_type, reason, answer, departure)
 

@@ -763,9 +763,9 @@ class Player:
             settings=settings_text(
                 [
                     unusual_settings(
-                        it.view, is_live=it.branch.seed is None, compared=other.view.config
+                        moment.view, is_live=moment.branch.seed is None, compared=other.view.config
                     )
-                    for it, other in zip(moments, reversed(moments), strict=True)
+                    for moment, other in zip(moments, reversed(moments), strict=True)
                 ]
             ),
         )

@@ -23,7 +23,7 @@ def _wait_text(server: ServerView, view: ClusterView, slow_ms: float) -> str:
         return f"{server.id} does not ask again before its timer runs out, at {due_ms:,.0f} ms."
     followers = (view.servers[name] for name in view.followers_of(server))
     if server.role is Role.LEADER and any(
-        it.commit_index < server.commit_index for it in followers
+        follower.commit_index < server.commit_index for follower in followers
     ):
         return (
             "Followers learn of a commit from the next AppendEntries, "

@@ -50,21 +50,21 @@ class LineChoice:
         earlier_indexes = [index for index in self._lines_by_index if index <= anchor]
         anchor = max(earlier_indexes, default=self._candidates[0].index)
         anchor_lines = self._lines_by_index[anchor][::-1]
-        chosen = dict.fromkeys(anchor_lines)
+        chosen_lines = dict.fromkeys(anchor_lines)
         anchor_rows = sum(map(self._rows_of, anchor_lines))
         if anchor_rows > max_rows:
-            return {line: self._rows_of(line) for line in chosen}
+            return {line: self._rows_of(line) for line in chosen_lines}
         for group in self._unusual_groups():
-            if len({*chosen, *group}) - len(anchor_lines) + anchor_rows <= max_rows:
-                chosen |= dict.fromkeys(group)
-        fit_whole = sum(map(self._rows_of, chosen)) <= max_rows
+            if len({*chosen_lines, *group}) - len(anchor_lines) + anchor_rows <= max_rows:
+                chosen_lines |= dict.fromkeys(group)
+        fit_whole = sum(map(self._rows_of, chosen_lines)) <= max_rows
 
         usual = self._usual_order(anchor)
         ends = accumulate(map(self._rows_of, usual[:max_rows]))
         # Conflicting commands may differ only at their ends, so no ordinary line cuts them.
         kept_whole = [
             line
-            for line in chosen
+            for line in chosen_lines
             if line.index == anchor or (fit_whole and len(self._lines_by_index[line.index]) > 1)
         ]
         most_lines = max_rows - sum(map(self._rows_of, kept_whole)) + len(kept_whole)
@@ -72,18 +72,19 @@ class LineChoice:
         for line in usual:
             if line in self._unusual:
                 continue
-            if len(chosen) >= wanted_count and sum(map(self._rows_of, {*chosen, line})) > max_rows:
+            has_enough = len(chosen_lines) >= wanted_count
+            if has_enough and sum(map(self._rows_of, {*chosen_lines, line})) > max_rows:
                 break
-            chosen[line] = None
-        return self._shared_rows(list(dict.fromkeys([*kept_whole, *chosen])), max_rows)
+            chosen_lines[line] = None
+        return self._shared_rows(list(dict.fromkeys([*kept_whole, *chosen_lines])), max_rows)
 
     def _unusual_groups(self) -> Iterator[list[LogLine]]:
         """Lines that are listed together or not at all. The entries that retries name come last."""
         for line in self._unusual:
             yield [line, *self._retries_of(line)[:1]]
-        named = {line.original for line in self._unusual}
+        originals = {line.original for line in self._unusual}
         for line in reversed(self._candidates):
-            if line.entry in named and line not in self._unusual:
+            if line.entry in originals and line not in self._unusual:
                 yield [line]
 
     def _retries_of(self, line: LogLine) -> list[LogLine]:
@@ -101,7 +102,9 @@ class LineChoice:
         """The order that fills the list. A run of no-ops and sessions gives way to writes."""
         writes = {line.index for line in self._candidates if is_write(line)} | {anchor}
         earlier = [index for index in reversed(self._lines_by_index) if index <= anchor]
-        preferred = [it for it in earlier if it in writes or {it - 1, it + 1} <= writes]
+        preferred = [
+            index for index in earlier if index in writes or {index - 1, index + 1} <= writes
+        ]
         indexes = dict.fromkeys([*preferred, *earlier, *self._lines_by_index])
         # Of conflicting entries, the older one has the note, so it comes first.
         return [line for index in indexes for line in reversed(self._lines_by_index[index])]
@@ -117,8 +120,9 @@ class LineChoice:
 
     def omission(self, lines: list[LogLine]) -> str:
         """What these lines leave out: the most important unusual entries, or else their gaps."""
-        listed = {(line.index, line.holders) for line in lines}
-        kinds = [self._kind(it) for it in self._unusual if (it.index, it.holders) not in listed]
+        places = {(line.index, line.holders) for line in lines}
+        omitted_lines = [line for line in self._unusual if (line.index, line.holders) not in places]
+        kinds = [self._kind(line) for line in omitted_lines]
         if kinds:
             count = kinds.count(kinds[0])
             words = ONE_UNUSUAL if count == 1 else UNUSUAL_KINDS

@@ -352,12 +352,14 @@ class LogPictureLayout:
     def _band_hint(self, span: BandSpan, width: float) -> str:
         """A span's label for the room to its left, or "" if none fits."""
         indexes = "–".join(dict.fromkeys([str(span["first"]), str(span["last"])]))
-        labels = [f"{indexes}: {it}" for it in span["wordings"] if len(it) > LONGEST_SIGN]
+        labels = [f"{indexes}: {text}" for text in span["wordings"] if len(text) > LONGEST_SIGN]
         hints = [BAND_HINT.format(label=label) for label in labels]
         return self._first_fitting_label([*hints, ""], width)
 
-    def _notes(self, listed: list[LogLine], unlisted: str, legend: str, top: float) -> list[Text]:
-        sentences = [unlisted and f"{unlisted}.", self._omission_note(listed)]
+    def _notes(
+        self, listed_lines: list[LogLine], unlisted: str, legend: str, top: float
+    ) -> list[Text]:
+        sentences = [unlisted and f"{unlisted}.", self._omission_note(listed_lines)]
         omissions = " ".join([*sentences, *self._conflict_notes()])
         losses = lost_wordings(self._view)[:1]
         return self._space.notes([*losses, omissions.strip(), self._retry_note(), legend], top)
@@ -405,7 +407,7 @@ class LogPictureLayout:
         if self._source is LogSource.REPORTED:
             # No line may end between a mark and its meaning.
             parts += [
-                it.replace(" ", "\N{NO-BREAK SPACE}", 1) for it in (DOT_LEGEND, UNSYNCED_LEGEND)
+                text.replace(" ", "\N{NO-BREAK SPACE}", 1) for text in (DOT_LEGEND, UNSYNCED_LEGEND)
             ]
         parts += [legend for outline, legend in OUTLINE_LEGENDS.items() if outline in outlines]
         if any(lacks_majority(self._view, leader) for leader in self._view.leaders):

@@ -59,16 +59,18 @@ class PictureList:
         excess = [line.index for line, end in zip(self.lines, ends, strict=True) if end > max_rows]
         if excess:
             stop = max(excess[0], self.lines[0].index + 1)
-            self._keep({it: self._rows_of(it) for it in self.lines if it.index < stop})
+            self._keep({line: self._rows_of(line) for line in self.lines if line.index < stop})
 
     def keep_newest(self, newest: Index, max_rows: int) -> None:
         """Keep the newest index, the unusual entries, and as many others as fit."""
         self._keep(self._choice.rows_by_line(newest, max_rows))
 
     def _keep(self, rows_by_line: dict[LogLine, int]) -> None:
-        shown = {among_lines(line, rows_by_line): rows for line, rows in rows_by_line.items()}
-        self.lines = sorted(shown, key=lambda line: (line.index, -line.entry.term))
-        self._cut_rows = {it: rows for it, rows in shown.items() if rows < self._whole_rows(it)}
+        shown_rows = {among_lines(line, rows_by_line): rows for line, rows in rows_by_line.items()}
+        self.lines = sorted(shown_rows, key=lambda line: (line.index, -line.entry.term))
+        self._cut_rows = {
+            line: rows for line, rows in shown_rows.items() if rows < self._whole_rows(line)
+        }
 
     def _rows_of(self, line: LogLine) -> int:
         return self._cut_rows.get(line) or self._whole_rows(line)
@@ -107,7 +109,7 @@ class PictureList:
         width = self._right - self._left
         wordings = [line.note, *line.short_notes]
         note = next(
-            (it for it in wordings if space.measure(it) <= NOTE_SHARE * width), wordings[-1]
+            (text for text in wordings if space.measure(text) <= NOTE_SHARE * width), wordings[-1]
         )
         note = "".join(space.cut(note, width - SHORTEST_COMMAND_PX, 1))
         command = "".join(line_text(line.entry.command))

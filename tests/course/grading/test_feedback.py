@@ -107,7 +107,7 @@ def test_the_run_passes_over_another_mistake_with_the_same_effect() -> None:
 @pytest.mark.parametrize(
     "number, name",
     sample(
-        [("01", "votes twice"), ("04", "always truncates"), ("06", "counts old terms")], every=3
+        [("04", "always truncates"), ("01", "votes twice"), ("06", "counts old terms")], every=3
     ),
 )
 def test_the_run_of_an_unsafe_function_shows_harm(number: str, name: str) -> None:

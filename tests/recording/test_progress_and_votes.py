@@ -21,7 +21,8 @@ def test_progress_has_each_change_of_the_two_indexes(seed: int, tmp_path: Path) 
             if latest.get(key) != indexes:
                 expected.append((event.at_ms, *key, *indexes))
             latest[key] = indexes
-    assert plain(cluster.recording.progress) == expected != []
+    assert plain(cluster.recording.progress) == expected
+    assert expected or cluster.scenario.size == 1 or cluster.recording.leaderships.empty
     cluster.recording.save(tmp_path / "run.parquet")
     assert plain(Recording.load(tmp_path / "run.parquet").progress) == expected
 

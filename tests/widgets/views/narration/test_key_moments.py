@@ -99,7 +99,10 @@ def test_a_read_beside_a_write_is_stale_only_if_it_began_after_the_write():
 
 def repeats_a_refusal(trace: Trace, position: int, follower: str) -> bool:
     """Whether another server has refused the same as this follower last did, and before it."""
-    *earlier, latest = (event for event in trace[:position] if type(event) is ev.AppendRefused)
+    refusals = [event for event in trace[:position] if type(event) is ev.AppendRefused]
+    if not refusals:  # Without delays, the first one comes at the instant of the election.
+        return False
+    *earlier, latest = refusals
     while latest.server != follower and earlier:
         latest = earlier.pop()
     return any(

@@ -1,5 +1,5 @@
-// Bends the links that would be hidden, so that each can be seen and clicked. In a partition,
-// three servers may stand in a row, and a client may cover a short link.
+// Bends the links that would be hidden, so that each can be seen and clicked. In a partition or
+// a crowded ring, a server may stand between two others, and a client may cover a short link.
 //
 // A bend is the distance in pixels between the middle of a link and the straight line.
 

@@ -9,8 +9,11 @@ const ANSWER_LIMIT_MS = 20_000;
 const INK = 0.85;
 /** These lie above the lab on purpose, with a background of their own. */
 const OVERLAYS = ":popover-open, .rl-notice";
-/** The settings may end in an ellipsis, since the menu More lists them all. */
-const SHORTENED = ".rl-playback .rl-settings";
+/**
+ * The settings may end in an ellipsis, since the menu More lists them all. So may a violation,
+ * which then has the button Read all.
+ */
+const SHORTENED = ".rl-playback .rl-settings, .rl-violated[data-overflows]";
 /** The timeline's cursor and its faint shading of faults cross all lanes on purpose. */
 const ACROSS_LANES = ".rl-timeline-cursor, .rl-timeline rect[y='0'][fill-opacity]";
 

@@ -9,7 +9,7 @@ from helpers.notebooks import code_cells
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS
 
-LEFT_OUT = ("LiveCluster(", "Lab(found.")
+LEFT_OUT = ("LiveCluster(", "found.cluster()")
 """A live cluster does not stand still, and a hunt takes too long."""
 
 

@@ -192,6 +192,9 @@ def _lines(lines: list[Reading], index: int, view: ClusterView) -> Iterator[str]
             continue
         fate = entry_fate(view, servers[0].id, index)
         is_committed = fate is Fate.COMMITTED or any(it.known_committed >= index for it in servers)
+        # By Log Matching, a snapshot that ends later in the entry's term includes the entry.
+        logs = (server.log for server in view.servers.values())
+        is_committed |= any(log.base_index >= index and log.base_term == entry.term for log in logs)
         is_false = "overwritten" in line["note"] and fate is not Fate.WILL_BE_OVERWRITTEN
         if is_false or not (is_committed or line["note"]):
             yield f"log: entry {index} of {servers[0].id} has the note {line['note']!r}"

@@ -56,7 +56,7 @@ def run(kernel: BlockingKernelClient, name: str, folder: Path) -> None:
     execute(kernel, f"import os\nos.chdir({str(folder)!r})")
     execute(kernel, "%reset -f")
     for code in code_cells(name):
-        execute(kernel, code)
+        execute(kernel, code.replace("your-id", "ada"))  # as the homework asks of a student
 
 
 @pytest.mark.parametrize("name", LAB_NAMES)

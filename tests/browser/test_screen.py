@@ -60,7 +60,8 @@ def test_the_moments_of_the_design(notebook: Page, size: Size):
 @each_size
 @pytest.mark.parametrize("group", GROUPS)
 def test_every_scene(notebook: Page, group: str, size: Size):
-    screen = Screen(notebook, size)
+    # Some labs begin at a violation or at a change of rules, which takes more than two lines.
+    screen = Screen(notebook, size, allows_read_all=group == "labs")
     first_turn = 3 * SIZES.index(size)  # so that the samples of the sizes open different panels
     turns = enumerate(whose_turn(list(GROUPS[group]), size), first_turn)
     for turn, name in sample(turns, every=15):

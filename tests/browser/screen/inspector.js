@@ -9,11 +9,10 @@ const ANSWER_LIMIT_MS = 20_000;
 const INK = 0.85;
 /** These lie above the lab on purpose, with a background of their own. */
 const OVERLAYS = ":popover-open, .rl-notice";
-/**
- * The settings may end in an ellipsis, since the menu More lists them all. So may a violation,
- * which then has the button Read all.
- */
-const SHORTENED = ".rl-playback .rl-settings, .rl-violated[data-overflows]";
+/** The settings may end in an ellipsis, since the menu More lists them all. */
+const SHORTENED = ".rl-playback .rl-settings";
+/** A sentence that exceeds its row, and has the button Read all. */
+const LONG_SENTENCE = ".rl-row-text[data-overflows]:has(+ .rl-read-all)";
 /** The timeline's cursor and its faint shading of faults cross all lanes on purpose. */
 const ACROSS_LANES = ".rl-timeline-cursor, .rl-timeline rect[y='0'][fill-opacity]";
 
@@ -134,7 +133,8 @@ function* textDefects(lab) {
   ).map((field) => ({ name: describe(field, field.value), size: fontPx(field) }));
   for (const { node, name, size, isClipped } of [...lines, ...fields]) {
     if (size < SMALLEST_FONT_PX - 0.05) yield `small: ${name} has ${size.toFixed(1)} px`;
-    if (isClipped && !node.parentElement.closest(SHORTENED)) yield `clipped: ${name}`;
+    if (!isClipped || node.parentElement.closest(SHORTENED)) continue;
+    yield `${node.parentElement.closest(LONG_SENTENCE) ? "long" : "clipped"}: ${name}`;
   }
   for (const [one, other] of pairs(lines.filter(({ box }) => hasArea(box)))) {
     if (one.node === other.node || one.layer !== other.layer) continue;

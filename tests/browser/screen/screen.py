@@ -50,8 +50,9 @@ SIZES = (SMALL, LAPTOP, LARGE)
 
 
 class Screen:
-    def __init__(self, page: Page, size: Size = LAPTOP) -> None:
+    def __init__(self, page: Page, size: Size = LAPTOP, *, allows_read_all: bool = False) -> None:
         self.page = page
+        self._allows_read_all = allows_read_all
         self.defects: dict[str, str] = {}
         """Each defect that `check` has found, and where it was first seen."""
         self._size = size
@@ -115,13 +116,22 @@ class Screen:
     def find_defects(self, *, scrolls_logs: bool = False) -> list[str]:
         """What is wrong on the screen now. Each text begins with its kind and a colon."""
         seen = self._inspect(scrolls_logs=scrolls_logs)
-        return [*seen["defects"], *self._ring_defects(seen), *self._ask("compare", seen["runs"])]
+        defects = seen["defects"]
+        if self._allows_read_all:
+            defects = [defect for defect in defects if not defect.startswith("long:")]
+        return [*defects, *self._ring_defects(seen), *self._ask("compare", seen["runs"])]
 
     def logs_in_view(self) -> dict[str, Any]:
         """The columns, rows and lines of the first run's logs."""
         return self._inspect()["runs"][0]["logs"]["windows"][0]
 
     def _ring_defects(self, seen: dict[str, Any]) -> list[str]:
+        if seen["runs"][0]["servers"] is None:
+            # Checks takes the ring's place if the logs and kvStore are its evidence.
+            shows_checks = self.page.locator(
+                ".rl-lab [data-tab=Checks][aria-selected=true]"
+            ).count()
+            return [] if shows_checks else ["moved: the ring is hidden"]
         box = seen["ring"]
         servers = len(seen["runs"][0]["servers"])
         goals = self.page.locator(".rl-lab-goal").count()

@@ -1,5 +1,6 @@
 """Finds the variables and the modules that compiled code refers to, without running it."""
 
+import ast
 import dis
 import os
 import sys
@@ -53,7 +54,8 @@ def _read_code(file: Path) -> CodeType | bytes:
     """A file's code, which has no comments; or its bytes if it is not valid Python."""
     content = file.read_bytes()
     try:
-        return compile(content, file, "exec")
+        # From Python 3.13 on, a class's code holds its line number, which a comment would change.
+        return compile(ast.unparse(ast.parse(content, file)), file, "exec")
     except (SyntaxError, ValueError):
         return content
 

@@ -45,6 +45,7 @@ _BOOKKEEPING = {
     "__annotations_cache__",
     "__builtins__",
     "__cached__",
+    "__classdictcell__",
     "__dict__",
     "__doc__",
     "__file__",

@@ -17,6 +17,8 @@ from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.reasons import Reason
 
 VOTE_COUNT_RULES = ("start_election", "handle_request_vote_reply", "is_quorum")
+"""The rules that decide how many votes elect a leader."""
+
 COMMIT_RULES = ("advance_commit_index", "handle_append_entries_reply", "is_quorum")
 
 

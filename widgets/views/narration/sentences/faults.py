@@ -22,8 +22,6 @@ from widgets.text.messages import message_name
 from widgets.text.quorums import shown_configuration
 from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
 
-"""The rules that decide how many votes elect a leader."""
-
 
 def crashed(event: events.Crashed, context: EventContext) -> Narration:
     if names := crashed_together(context.moment):

@@ -20,28 +20,30 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { os: ubuntu-24.04, python: "3.11" }
+          - { os: ubuntu-24.04, python: "3.14" }
           - { os: ubuntu-24.04, python: "3.15" }
-          - { os: macos-15, python: "3.13" }
-          - { os: windows-2025, python: "3.12" }
+          - { os: macos-15, python: "3.15" }
+          - { os: windows-2025, python: "3.15" }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: ${{ matrix.python }}
           cache: pip
           cache-dependency-path: constraints.txt
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
-          node-version: "22"
+          node-version: "26"
       - if: runner.os == 'Windows'
         run: choco install make --no-progress
       - run: make check PYTHON=python
       - run: make test test-long PYTHON=python
+      - if: matrix.python == '3.14'
+        run: make test-lowest PYTHON=python
       - if: runner.os == 'macOS'
         run: .venv/bin/python -m pytest tests/live -m 'real_time and not slow'
 
@@ -49,30 +51,30 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test, test-lowest, test-slow, test-browser, test-go, test-site]
+        target: [test, test-slow, test-browser, test-go, test-site]
     name: .ci/run ${{ matrix.target }}
     runs-on: ubuntu-24.04
     container:
       # The nodes Etcd and Hashicorp are built from the packages of Debian 12.
-      image: python:3.11-bookworm
+      image: python:3.15-bookworm
       # bubblewrap creates namespaces, and some tests wait until orphaned processes are gone.
       options: --privileged --init
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
-          node-version: "22"
-      - uses: actions/setup-go@v6
+          node-version: "26"
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
           cache: false
       - run: .ci/run ${{ matrix.target }}
       - if: matrix.target == 'test-site'
-        uses: actions/upload-pages-artifact@v4
+        uses: actions/upload-pages-artifact@v5
         with:
           path: build/site
 
@@ -89,7 +91,7 @@ jobs:
       url: ${{ steps.deployment.outputs.page_url }}
     steps:
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
 
   release:
     if: startsWith(github.ref, 'refs/tags/v')
@@ -99,12 +101,12 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - run: make dist
       - name: Check that the tag names this version
         run: |

@@ -14,10 +14,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.x"
           check-latest: true
@@ -26,18 +26,18 @@ jobs:
   scenes:
     runs-on: ubuntu-24.04
     container: # as in ci.yml
-      image: python:3.11-bookworm
+      image: python:3.15-bookworm
       options: --privileged --init
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
-          node-version: "22"
-      - uses: actions/setup-go@v6
+          node-version: "26"
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
           cache: false

@@ -4,7 +4,7 @@ import re
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from enum import Enum
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import asdict
@@ -24,7 +24,6 @@ MAX_ITEMS = 20
 EDGE_ITEMS = 5
 """How many items are shown at each end of a long sequence."""
 
-T = TypeVar("T")
 
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]{5,}+(?=.{0,300}(?<![ -])>)|(?<=\)) at 0x[0-9A-F]{5,}")
 """Matches the address in `<object object at 0x7f3a10>` and in `Generator(PCG64) at 0x7F3A10`.
@@ -117,7 +116,7 @@ def numbered_lines(items: Sequence[object]) -> str:
     return "\n".join([*first_lines, f"... {len(positions) - 2 * EDGE_ITEMS:,} more", *last_lines])
 
 
-class BriefTuple(tuple[T, ...]):
+class BriefTuple[T](tuple[T, ...]):
     """A tuple that shows only its first and last items if it is long. `list(…)` shows all."""
 
     __slots__ = ()

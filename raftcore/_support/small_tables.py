@@ -11,7 +11,9 @@ def text_table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
     """The rows below their column names, aligned on the left."""
     lines = [list(map(str, row)) for row in (columns, *rows)]
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
-    return "\n".join("  ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
+    return "\n".join(
+        "  ".join(map(str.ljust, line, widths, strict=True)).rstrip() for line in lines
+    )
 
 
 def html_table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> str:

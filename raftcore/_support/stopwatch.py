@@ -1,4 +1,4 @@
-"""Measures real time and processor time, to report how fast a search is and to end it in time.
+"""The real clocks: to report how fast a search is, to end it in time, and to date a file.
 
 A simulated run never depends on these times.
 """
@@ -15,6 +15,11 @@ class Stopwatch:
     @property
     def seconds(self) -> float:
         return time.perf_counter() - self._start_s
+
+
+def local_time() -> tuple[int, int, int, int, int, int]:
+    """The present year, month, day, hour, minute and second in this computer's time zone."""
+    return time.localtime()[:6]
 
 
 def processor_seconds() -> float:

@@ -4,21 +4,19 @@ The monitor collects the handlers once, and then calls only those for the type o
 """
 
 from collections.abc import Callable, Iterator
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeAlias
 
 from raftcore.checks.violation import Violation
 
 Handler: TypeAlias = Callable[[int, Any], Violation | None]
 """Takes a position in the trace and the event there; returns a violation or None."""
 
-Method = TypeVar("Method", bound=Callable[..., Violation | None])
-
 
 _EVENT_TYPES: dict[Callable[..., object], tuple[type, ...]] = {}
 """Maps each method that is decorated with `on` to the event types that it handles."""
 
 
-def on(*event_types: type) -> Callable[[Method], Method]:
+def on[Method: Callable[..., Violation | None]](*event_types: type) -> Callable[[Method], Method]:
     """Mark a method as the handler of these event types.
 
     `@on(RequestVote)`, with a message type, receives each MessageSent in which a server sends such

@@ -86,6 +86,7 @@ def _lab_parser(command: str) -> argparse.ArgumentParser:
         description="A Jupyter lab for the Raft consensus algorithm. Without a command, raft-lab "
         "opens the tour in JupyterLab.",
         epilog="For the options of a command, run raft-lab COMMAND --help.",
+        suggest_on_error=True,
     )
     parser.add_argument("--version", action="version", version=f"raft-lab {__version__}")
     commands = parser.add_subparsers(title="commands", required=True, metavar="COMMAND")
@@ -104,6 +105,7 @@ def _live_parser() -> argparse.ArgumentParser:
         prog="raft-lab live",
         description="Run Raft servers as real processes, and send them commands.",
         epilog="To start a cluster, run raft-lab live serve.",
+        suggest_on_error=True,
     )
     commands = parser.add_subparsers(title="commands", required=True, metavar="COMMAND")
     import_module("raftcore.cli.live").add_commands(commands)

@@ -162,7 +162,7 @@ class Rules(Replaceable, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     def custom(self) -> list[str]:
         """The names of the rules that were replaced."""
         # Usually no rule is replaced, and this test is much faster than the loop below.
-        if all(map(is_, astuple(self), self.__struct_defaults__)):
+        if all(map(is_, astuple(self), self.__struct_defaults__, strict=True)):
             return []
         defaults = zip(self.__struct_fields__, self.__struct_defaults__, strict=True)
         return [name for name, default in defaults if getattr(self, name) is not default]

@@ -11,7 +11,6 @@ import os
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
-from typing import TypeVar
 
 import msgspec
 
@@ -34,7 +33,6 @@ from raftcore.vocabulary.reasons import Reason
 VERSION = 1
 """The version of the format. It changes with the fields of any event."""
 
-M = TypeVar("M", bound=Message)
 
 END_BYTES = 1 << 16
 """How many bytes at the end of a trace are searched for its last event.
@@ -169,7 +167,7 @@ class Post:
             self._trace.flush()
         return parcels
 
-    def unpack(self, source: Address, parcel: Parcel[M]) -> M:
+    def unpack[M: Message](self, source: Address, parcel: Parcel[M]) -> M:
         """Record that a parcel has arrived, and return its message."""
         if self._trace:
             self._trace.emit(

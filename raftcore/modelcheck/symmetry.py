@@ -91,7 +91,7 @@ class Symmetry:
         self, servers: tuple[int, ...], messages: tuple[int, ...], ghost_state: int
     ) -> tuple[int, ...]:
         """The representative of a state: its servers, ghost state and packets, as numbers."""
-        sort_keys = tuple(map(getitem, self._sort_keys, servers))
+        sort_keys = tuple(map(getitem, self._sort_keys, servers, strict=True))
         orders = self._orders(sort_keys)
         if len(orders) == 1:
             return self._permuted(orders[0], servers, messages, ghost_state)

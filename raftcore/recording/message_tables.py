@@ -109,7 +109,8 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
 def is_kind(rows: EventRows, sent_positions: Array, kind: type[Message]) -> Array:
     """Which of the messages that were sent at these positions are of this kind."""
     matches = np.array([word == kind.__name__ for word in rows.words("what")], dtype=bool)
-    return matches.take(rows.codes("what")[sent_positions])
+    is_of_kind: Array = matches.take(rows.codes("what")[sent_positions])
+    return is_of_kind
 
 
 def _append_answers(rows: EventRows, sent_positions: Array) -> CategoryValues:

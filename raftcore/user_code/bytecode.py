@@ -6,17 +6,8 @@ from collections.abc import Iterator
 from functools import partial
 from types import CodeType, FunctionType
 
-TRUTH_TESTS = (
-    "TO_BOOL",
-    "UNARY_NOT",
-    "POP_JUMP_IF_TRUE",
-    "POP_JUMP_IF_FALSE",
-    "POP_JUMP_FORWARD_IF_TRUE",
-    "POP_JUMP_FORWARD_IF_FALSE",
-    "POP_JUMP_BACKWARD_IF_TRUE",
-    "POP_JUMP_BACKWARD_IF_FALSE",
-)
-"""The instructions that use a value only as a condition, in Python 3.11 and later."""
+TRUTH_TESTS = "TO_BOOL", "UNARY_NOT", "POP_JUMP_IF_TRUE", "POP_JUMP_IF_FALSE"
+"""The instructions that use a value only as a condition."""
 
 
 def function_of(value: object) -> FunctionType | None:
@@ -33,8 +24,7 @@ def can_return(value: object) -> bool:
     """Whether a call may return. The compiler leaves out the `return` after an endless loop."""
     function = function_of(value)
     return function is None or any(
-        instruction.opname in ("RETURN_VALUE", "RETURN_CONST")
-        for instruction in dis.get_instructions(function)
+        instruction.opname == "RETURN_VALUE" for instruction in dis.get_instructions(function)
     )
 
 

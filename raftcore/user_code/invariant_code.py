@@ -99,9 +99,7 @@ def holds_by_returning_none(invariant: Callable[..., Any]) -> bool:
 def _results(code: CodeType) -> Iterator[object]:
     """Yield each constant that the code may return, and _COMPUTED for other results."""
     for previous, instruction in pairwise(dis.get_instructions(code)):
-        if instruction.opname == "RETURN_CONST":  # Python 3.12 and 3.13
-            yield instruction.argval
-        elif instruction.opname == "RETURN_VALUE":
+        if instruction.opname == "RETURN_VALUE":
             yield previous.argval if previous.opname in _CONSTANTS else _COMPUTED
             if instruction.is_jump_target:  # the branches of an expression share this `return`
                 yield _COMPUTED

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from functools import partial, update_wrapper
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -12,8 +12,6 @@ from raftcore.user_code.node_plugin import Emit
 from raftcore.vocabulary.basic_types import Address, is_client_name
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.events import ClientPrinted, Printed
-
-Result = TypeVar("Result")
 
 
 class PrintRecorder:
@@ -26,7 +24,7 @@ class PrintRecorder:
         self._clock = clock
         self._emit = emit
 
-    def call(self, function: Callable[..., Result], *arguments: Any) -> Result:
+    def call[Result](self, function: Callable[..., Result], *arguments: Any) -> Result:
         """Return `function(*arguments)`, and emit the lines that it prints, even if it raises."""
         capture = Capture()
         try:

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Mapping
 from difflib import get_close_matches
 from functools import cache
 from importlib import import_module
-from typing import NoReturn, TypeVar
+from typing import NoReturn
 
 from raftcore.vocabulary.hints import (
     FILLER_WORDS,
@@ -20,13 +20,12 @@ from raftcore.vocabulary.hints import (
 )
 
 Words = frozenset[str]
-Value = TypeVar("Value")
 
 _OUR_WORDS = {word: ours for ours, words in SYNONYMS.items() for word in words.split()}
 _MAX_SUGGESTIONS = 4
 
 
-class Catalogue(dict[str, Value]):
+class Catalogue[Value](dict[str, Value]):
     """Things by name. The KeyError for an unknown name suggests a known one."""
 
     def __missing__(self, name: object) -> NoReturn:

@@ -23,8 +23,7 @@ def count_cores(cores: int | None) -> int:
     A quota of 1.5 cores counts as 2. Raises ConfigError.
     """
     if cores is None:
-        affinity_count = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else None
-        available_count = affinity_count or os.cpu_count() or 1
+        available_count = os.process_cpu_count() or 1
         return min([available_count, *map(ceil, _quotas())])
     count = int_argument("cores", cores)
     if count is None or count < 1:

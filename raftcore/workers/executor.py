@@ -8,15 +8,11 @@ from collections.abc import Callable
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from functools import partial
 from threading import Lock
-from typing import ParamSpec, TypeVar
 
 from raftcore._support.reprs import summary
 from raftcore.vocabulary.public import public_class
 from raftcore.workers.cores import count_cores
 from raftcore.workers.process import Worker
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 @public_class
@@ -41,14 +37,16 @@ class LocalProcesses(Executor):
     def __repr__(self) -> str:
         return summary(self, workers_started=len(self._workers))
 
-    def submit(self, work: Callable[P, T], /, *values: P.args, **named: P.kwargs) -> Future[T]:
+    def submit[**P, T](
+        self, work: Callable[P, T], /, *values: P.args, **named: P.kwargs
+    ) -> Future[T]:
         """Call `work` in a process.
 
         The future has its result or exception, or a WorkerLostError if the process ended.
         """
         return self._threads.submit(self._call, partial(work, *values, **named))
 
-    def _call(self, work: Callable[[], T]) -> T:
+    def _call[T](self, work: Callable[[], T]) -> T:
         worker = self._acquire_worker()
         try:
             return worker.call(work)

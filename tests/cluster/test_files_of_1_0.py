@@ -76,7 +76,7 @@ def test_the_recording_has_its_values(run: Recording):
     operations = run.operations
     written = list(operations["value"][:6])
     assert written == list(VALUES.values())
-    assert all(map(isinstance, written, map(type, VALUES.values())))  # since True == 1
+    assert all(map(isinstance, written, map(type, VALUES.values()), strict=True))  # since True == 1
     assert list(operations["operation"][6:]) == ["append", "cas", "delete", "get"]
     assert list(operations["result"][6:]) == ["ab", 11, None, "Tromsø"]
     assert set(operations["outcome"]) == {"ok"}

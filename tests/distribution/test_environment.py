@@ -32,7 +32,7 @@ PYTHONS = re.findall(r"Python :: (3\.\d+)", "\n".join(PROJECT["classifiers"]))
 
 
 def on_python(version: str) -> dict[str, str]:
-    """The values of markers for this machine with another Python, such as "3.12"."""
+    """The values of markers for this machine with another Python, such as "3.14"."""
     return {"python_version": version, "python_full_version": f"{version}.0"}
 
 
@@ -114,7 +114,7 @@ def test_conda_environment_suits_binder():
         if isinstance(line, str) and line.startswith("python")
     ]
     exact = re.fullmatch(r"python=(3\.\d+)", python)
-    assert exact, f"Binder needs a version such as python=3.12, not {python}"
+    assert exact, f"Binder needs a version such as python=3.14, not {python}"
     assert Requirement(f"python{PROJECT['requires-python']}").specifier.contains(exact[1])
     assert "-e ." in ENVIRONMENT["dependencies"][-1]["pip"]
 

@@ -64,26 +64,26 @@ def make(source: Path, *words: str) -> subprocess.CompletedProcess[str]:
 
 @pytest.mark.parametrize("pip", [LACKS_A_WHEEL, IS_INTERRUPTED])
 def test_after_a_failed_installation_another_python_is_used(source, pip):
-    assert make(source, "setup", python(source, 14, pip)).returncode != 0
+    assert make(source, "setup", python(source, 15, pip)).returncode != 0
     assert not (source / ".venv").exists()
 
-    second = make(source, "setup", python(source, 12))
+    second = make(source, "setup", python(source, 14))
 
     assert second.returncode == 0
-    assert "Python 3.12" in second.stdout
+    assert "Python 3.14" in second.stdout
 
 
 def test_a_failure_names_the_package_the_python_and_the_remedy(source):
-    output = make(source, "lab", python(source, 14, LACKS_A_WHEEL)).stdout
+    output = make(source, "lab", python(source, 15, LACKS_A_WHEEL)).stdout
 
     assert "numpy" in output
-    assert "Python 3.14" in output
+    assert "Python 3.15" in output
     assert "make lab PYTHON=" in output
 
 
 @pytest.mark.parametrize("target", ["setup", "test"])
 def test_a_failure_keeps_an_environment_that_was_there_before(source, target):
-    make(source, "setup", python(source, 12, "test ! -f offline"))
+    make(source, "setup", python(source, 14, "test ! -f offline"))
     (source / "offline").touch()
     (source / ".venv" / ".ready").unlink()
 
@@ -93,17 +93,17 @@ def test_a_failure_keeps_an_environment_that_was_there_before(source, target):
 
 @pytest.mark.parametrize("target", ["setup", "lab", "test"])
 def test_naming_another_python_than_that_of_the_environment_says_what_to_remove(source, target):
-    make(source, "setup", python(source, 14))
+    make(source, "setup", python(source, 15))
 
-    refused = make(source, target, python(source, 12))
+    refused = make(source, target, python(source, 14))
 
     assert refused.returncode != 0
-    for fact in ("Python 3.14", "Python 3.12", "rm -rf .venv"):
+    for fact in ("Python 3.15", "Python 3.14", "rm -rf .venv"):
         assert fact in refused.stdout
 
 
 def test_an_environment_whose_python_is_gone_says_what_to_remove(source):
-    make(source, "setup", python(source, 12))
+    make(source, "setup", python(source, 14))
     (source / ".venv" / "bin" / "python").unlink()
 
     refused = make(source, "setup")
@@ -113,7 +113,7 @@ def test_an_environment_whose_python_is_gone_says_what_to_remove(source):
 
 
 def test_a_python_that_does_not_run_is_not_a_reason_to_remove_the_environment(source):
-    make(source, "setup", python(source, 12))
+    make(source, "setup", python(source, 14))
 
     refused = make(source, "setup", f"PYTHON={shutil.which('false')}")
 
@@ -122,18 +122,35 @@ def test_a_python_that_does_not_run_is_not_a_reason_to_remove_the_environment(so
 
 
 def test_the_python_needs_to_be_named_only_once(source):
-    named = python(source, 12)
+    named = python(source, 14)
     make(source, "setup", named)
 
     for again in (make(source, "setup"), make(source, "setup", named)):
         assert again.returncode == 0
-        assert "Python 3.12" in again.stdout
+        assert "Python 3.14" in again.stdout
         assert "Installing" not in again.stdout
 
 
-@pytest.mark.parametrize("minor, is_newer", [(11, False), (15, False), (99, True)])
+@pytest.mark.parametrize("minor, is_newer", [(14, False), (15, False), (99, True)])
 def test_a_python_that_is_newer_than_the_pins_installs_and_says_so(source, minor, is_newer):
     done = make(source, "setup", python(source, minor))
 
     assert done.returncode == 0
     assert ("pyproject.toml" in done.stdout) == is_newer
+
+
+@pytest.mark.parametrize("minor", [8, 11, 13])
+@pytest.mark.parametrize("has_made_environment", [False, True])
+def test_an_older_python_gets_one_sentence(source, minor, has_made_environment):
+    words = [python(source, minor)]
+    if has_made_environment:  # for an earlier release
+        subprocess.run([source / f"python3.{minor}", "-m", "venv", source / ".venv"], check=True)
+        words = []
+
+    refused = make(source, "lab", *words)
+
+    assert refused.returncode != 0
+    [sentence] = [line for line in refused.stdout.splitlines() if not line.startswith("make:")]
+    for fact in ("3.14 or newer", f"Python 3.{minor}.0", "make lab PYTHON=python3.15"):
+        assert fact in sentence
+    assert ("rm -rf .venv" in sentence) == has_made_environment

@@ -100,14 +100,6 @@ def test_our_text_can_be_printed_to_a_pipe_on_windows():
     assert not files_with(has_text_outside_cp1252, "raftcore")
 
 
-def test_the_installation_for_windows_is_not_editable():
-    """Python 3.11 would read the path of a folder such as Jürgen in the wrong encoding."""
-    guide = (ROOT / "docs/use/troubleshooting.md").read_text("utf-8")
-    commands = re.findall(r"Scripts.*pip install.*", guide)
-    assert commands
-    assert not any(re.search("--editable| -e ", command) for command in commands)
-
-
 def test_the_readme_and_the_handout_have_the_commands_for_windows(tmp_path: Path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     write_files(tmp_path, {"course.toml": '[[assignments]]\nname = "one"\nexercises = ["01"]'})

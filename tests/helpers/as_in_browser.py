@@ -59,8 +59,7 @@ async def main() -> None:
     import widgets.course  # noqa: F401, PLC0415  the standard library must see the real platform
 
     sys.platform = "emscripten"
-    vars(os).pop("sched_getaffinity", None)
-    os.cpu_count = lambda: 1  # as in Pyodide
+    os.cpu_count = os.process_cpu_count = lambda: 1  # as in Pyodide
     for line in sys.stdin:
         notebook = Path(json.loads(line)).read_text(encoding="utf-8")  # noqa: ASYNC240
         with capture_output(display=False):

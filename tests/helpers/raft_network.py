@@ -6,7 +6,6 @@ answer; all others are dropped, or kept if the method says so.
 """
 
 from collections.abc import Iterable, Mapping
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -31,8 +30,6 @@ from raftcore.vocabulary.initial_logs import log_of
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientRequest, Entry, Message
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffix, Record, Snapshot
-
-E = TypeVar("E", bound=Event)
 
 FIGURE_2_CONFIG = Config(snapshot_every=0)
 """What Figure 2 says, and nothing that came after it."""
@@ -260,7 +257,7 @@ class RaftNetwork:
     def commit(self, name: ServerId) -> Index:
         return self.state(name).commit_index
 
-    def events_of(self, kind: type[E]) -> list[E]:
+    def events_of[E: Event](self, kind: type[E]) -> list[E]:
         """The events of one type, in order."""
         return [event for event in self.events if isinstance(event, kind)]
 

@@ -213,7 +213,6 @@ def test_a_malformed_header_is_refused(said, good, tmp_path):
     assert "is a damaged recording: " in refused(tmp_path / "run.parquet", sealed(file))
 
 
-@pytest.mark.skipif(pa.cpp_version_info.major < 19, reason="this pyarrow reads no histograms")
 def test_a_damaged_index_entry_does_not_abort_the_process(good, tmp_path):
     data = forged(good)
     checksum = pq.ParquetFile(BytesIO(data)).metadata.metadata[b"raftlab_checksum"]

@@ -33,7 +33,7 @@ def test_endless_rules_also_end_in_a_forked_process() -> None:
     timeout.limited(lambda: None, 1.0, "a rule")()  # starts the watchdog, whose thread no fork has
     process = get_context("fork").Process(target=run_endless_rule)
     with warnings.catch_warnings():
-        # from Python 3.12 on: this process has threads
+        # Python warns that this process has threads.
         warnings.simplefilter("ignore", DeprecationWarning)
         process.start()
     process.join(60)
@@ -99,14 +99,12 @@ sys.platform = "emscripten"
 def forever():
     while True: pass
 print(limited(lambda: "returned", 60, "a rule")(), threading.active_count())
-if sys.version_info >= (3, 12):
-    limited(forever, 0.1, "a rule")()
+limited(forever, 0.1, "a rule")()
 """
 
 
-def test_rules_run_without_threads_and_from_python_3_12_on_they_are_stopped() -> None:
+def test_rules_run_and_are_stopped_without_threads() -> None:
     run = [sys.executable, "-c", WITHOUT_THREADS]
     done = subprocess.run(run, cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
     assert done.stdout == "returned 1\n"
-    is_stopped = done.stderr == Mentions("RuleError … not returned … 0.1 s … line 6 of <string>")
-    assert is_stopped == (sys.version_info >= (3, 12))
+    assert done.stderr == Mentions("RuleError … not returned … 0.1 s … line 6 of <string>")

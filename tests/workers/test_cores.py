@@ -18,7 +18,7 @@ def v1(folder: str, quota: int) -> dict[str, str]:
 @pytest.fixture(autouse=True)
 def _large_machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "cpu_count", lambda: 64)
-    monkeypatch.setattr(os, "sched_getaffinity", lambda _process: set(range(8)), raising=False)
+    monkeypatch.setattr(os, "process_cpu_count", lambda: 8)
     monkeypatch.setattr(cores, "OWN_CGROUPS", tmp_path / "cgroup")
     monkeypatch.setattr(cores, "CGROUPS", tmp_path)
 
@@ -27,12 +27,12 @@ def test_affinity_limits_the_workers() -> None:
     assert count_cores(None) == 8
 
 
-def test_a_system_without_affinity_and_cgroups_uses_all_cores(
+def test_a_system_that_does_not_know_its_cores_uses_one(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.delattr(os, "sched_getaffinity")
+    monkeypatch.setattr(os, "process_cpu_count", lambda: None)
 
-    assert count_cores(None) == 64
+    assert count_cores(None) == 1
 
 
 def test_a_given_number_is_not_limited() -> None:

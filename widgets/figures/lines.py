@@ -5,7 +5,7 @@ named numbers. A sample is its result at one moment. A line may be named after a
 """
 
 from collections.abc import Container
-from itertools import chain, islice
+from itertools import batched, chain, islice
 from math import inf, isnan, nan
 from typing import ClassVar, TypeAlias
 
@@ -194,8 +194,7 @@ def _end_labels(
     last_ms = max((at_ms for at_ms, _, _ in groups), default=0.0)
     labels = []
     for (at_ms, position, _), words in groups.items():
-        starts = range(0, len(words), SERVERS_IN_ROW)
-        rows = ["".join(words[start : start + SERVERS_IN_ROW]) for start in starts]
+        rows = ["".join(row) for row in batched(words, SERVERS_IN_ROW, strict=False)]
         labels.append(EndLabel(at_ms, position, rows, ends_early=at_ms < last_ms))
     return labels
 

@@ -246,7 +246,7 @@ def label_trace(bars: Sequence[Bar], end_ms: float) -> go.Bar:
 def outage_trace(outages: pd.DataFrame, middle: float, end_ms: float) -> go.Bar:
     """A bar for each outage, in the lane with this middle."""
     outages = outages.nlargest(FULL_BANDS, "duration_ms").sort_index()
-    periods = map(period, outages["from_ms"], outages["to_ms"].fillna(inf))
+    periods = map(period, outages["from_ms"], outages["to_ms"].fillna(inf), strict=True)
     return go.Bar(
         name="outage",
         orientation="h",

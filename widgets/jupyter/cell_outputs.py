@@ -101,10 +101,10 @@ def current_execution() -> tuple[str | None, str | None]:
     return _interact_ids[model_id], execution
 
 
-def is_in_editor() -> bool:
-    """Whether the notebook is open in VS Code or Colab."""
+def is_in_vs_code() -> bool:
+    """Whether the notebook is open in VS Code."""
     message = _current_message()
-    return front_ends.is_from_editor(message if front_ends.cell_id(message) else _import_message)
+    return front_ends.is_from_vs_code(message if front_ends.cell_id(message) else _import_message)
 
 
 def _current_interact() -> str | None:

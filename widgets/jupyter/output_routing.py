@@ -1,6 +1,6 @@
 """Keeps the browser's messages from diverting the output of a cell's threads and child processes.
 
-Each output names a request as its *parent*, and appears below that request's cell. ipykernel 7
+Each output names a request as its *parent*, and appears below that request's cell. ipykernel
 keeps one parent for each shell, and a global one for all other threads. Each request replaces both,
 so after a page's first message, those threads would write to no cell at all. For the messages of
 the lab's widgets, we therefore set only the shell's parent.
@@ -19,7 +19,7 @@ _comm_ids: set[str] = set()
 
 
 def keep_output_in_cells(comm_id: str) -> None:
-    """Don't let this comm's messages become the global parent. Only ipykernel 7 is affected."""
+    """Don't let this comm's messages become the global parent. Only ipykernel is affected."""
     kernel: Any = getattr(get_ipython(), "kernel", None)
     if isinstance(getattr(kernel, "_shell_parent", None), ContextVar):
         if not _comm_ids:

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from copy import copy
 from functools import partial
 from threading import Lock, get_ident
-from typing import Any, TypeVar
+from typing import Any
 
 from traitlets import All, Bunch, HasTraits, TraitType
 
@@ -21,10 +21,8 @@ from widgets.play.pacer import Pacer, start_pacer
 from widgets.play.player import CLOSED, Player
 from widgets.play.schedule import FRAME_INTERVAL_S
 
-T = TypeVar("T")
 
-
-class PlayerTrait(TraitType[T, T]):
+class PlayerTrait[T](TraitType[T, T]):
     """A trait of a `PlayerTraits`. Without `write`, it is read-only."""
 
     def __init__(

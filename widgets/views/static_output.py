@@ -54,7 +54,7 @@ class StaticOutput(FrameObserver):
         """The number of the heartbeat that last updated the picture."""
         self._svg = ""
         """The picture that the notebook has now."""
-        self._advice = RESTART_ADVICE if cell_outputs.is_in_editor() else ""
+        self._advice = RESTART_ADVICE if cell_outputs.is_in_vs_code() else ""
 
     def display(self, view: ClusterView) -> None:
         """Display the picture in the running cell."""

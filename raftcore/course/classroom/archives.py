@@ -69,7 +69,7 @@ class Unpacker:
         with tarfile.open(fileobj=BytesIO(content), mode="r:") as tar_file:
             # Members are counted as they are read, since a forged header can cause an endless loop.
             self._check_members((member.name, abs(member.size)) for member in tar_file)
-            # Write the files by hand: before Python 3.11.4, extractall also sets owners and modes.
+            # Write the files by hand: extractall would also write links and sparse files.
             for member in tar_file:
                 is_plain = member.isfile() and not member.issparse()
                 if is_plain and (source := tar_file.extractfile(member)):

@@ -1,4 +1,4 @@
-"""Labs in a real kernel, whose requests have the metadata of VS Code, Colab or Jupyter."""
+"""Labs in a real kernel, whose requests have the metadata of VS Code or Jupyter."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -8,9 +8,7 @@ from jupyter_client import BlockingKernelClient
 from jupyter_client.manager import start_new_kernel
 
 Json = dict[str, Any]
-EDITORS = ("VS Code", "Colab")
 WIDGET = "application/vnd.jupyter.widget-view+json"
-MISSING_IN_COLAB = {f"{name}StyleModel" for name in ("HTML", "Label", "Checkbox", "Text")}
 
 
 class Notebook:
@@ -22,7 +20,6 @@ class Notebook:
         """Run a cell, and return the contents of the kernel's messages."""
         metadata: dict[str, Json] = {
             "VS Code": {"cellId": f"vscode-notebook-cell:tour.ipynb#{cell}"},
-            "Colab": {"colab": {"cell_id": cell}},
             "Notebook 7": {"cellId": cell},
         }
         content = {"code": code, "silent": False}
@@ -80,17 +77,16 @@ def notebook(client: BlockingKernelClient, front_end: str) -> Iterator[Notebook]
     notebook.run("for lab in labs: lab.remove()\nget_ipython().reset()")
 
 
-@pytest.mark.parametrize("front_end", EDITORS)
+@pytest.mark.parametrize("front_end", ["VS Code"])
 def test_dock_shows_the_lab_at_once_with_models_that_the_editor_has(notebook: Notebook) -> None:
     contents = notebook.run("labs.append(Lab(Cluster())); labs[0].dock()", "lab")
     [widget] = displayed_widgets(contents)
     assert "rl-lab" in widget["_dom_classes"]
     for state in models(contents).values():
         assert "sidecar" not in state["_model_module"]
-        assert state["_model_name"] not in MISSING_IN_COLAB
 
 
-@pytest.mark.parametrize("front_end", [*EDITORS, "Notebook 7"])
+@pytest.mark.parametrize("front_end", ["VS Code", "Notebook 7"])
 def test_of_the_docked_labs_only_the_latest_plays(notebook: Notebook) -> None:
     cells = [notebook.run("labs.append(Lab(Cluster())); labs[0]", "not docked")]
     cells += [notebook.run("labs.append(Lab(Cluster()).dock())", cell) for cell in "ab"]
@@ -101,7 +97,7 @@ def test_of_the_docked_labs_only_the_latest_plays(notebook: Notebook) -> None:
     notebook.run("assert [lab.playing for lab in labs] == [True, True, False]")
 
 
-@pytest.mark.parametrize("front_end", EDITORS)
+@pytest.mark.parametrize("front_end", ["VS Code"])
 def test_running_a_cell_again_closes_its_lab(notebook: Notebook) -> None:
     for cell in "aba":
         notebook.run("labs.append(Lab(Cluster(), playing=False).dock())", cell)

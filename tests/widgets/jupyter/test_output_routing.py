@@ -9,7 +9,7 @@ from widgets.jupyter import output_routing
 
 
 class Kernel:
-    """The parts of ipykernel 7 that keep a parent."""
+    """The parts of ipykernel that keep a parent."""
 
     def __init__(self) -> None:
         publisher = SimpleNamespace(_parent_header=ContextVar("header"))

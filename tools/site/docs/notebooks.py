@@ -18,7 +18,7 @@ def write(sources: Path, html: Path) -> None:
     """Write the pages among the sources, and the files that they load into the built site."""
     files = [it for it in sorted(LABS.glob("**/*.ipynb")) if ".ipynb_checkpoints" not in it.parts]
     outputs.write_plotly(html)
-    with ThreadPoolExecutor(min(os.cpu_count() or 1, 4)) as pool:
+    with ThreadPoolExecutor(min(os.process_cpu_count() or 1, 4)) as pool:
         for file, notebook in zip(files, pool.map(execute, files), strict=True):
             outputs.prepare(notebook, file, html)
             title, _, text = notebook.cells[0].source.partition("\n")

@@ -5,7 +5,7 @@ Lengths are in pixels, for text of 11 pixels, and y grows downwards.
 
 from collections.abc import Callable, Collection, Iterator, Mapping
 from fractions import Fraction
-from itertools import pairwise
+from itertools import batched, pairwise
 
 from msgspec import Struct
 
@@ -124,8 +124,8 @@ def _label_rows(index: Index, commits: Mapping[ServerId, Index], count: int) -> 
         return [LabelRow(str(index), ALL_SERVERS)]
     per_row = 2 if any(len(name) > len("S9") for name in names) else 3
     return [
-        LabelRow("" if start else str(index), " ".join(names[start : start + per_row]))
-        for start in range(0, len(names), per_row)
+        LabelRow("" if number else str(index), " ".join(row))
+        for number, row in enumerate(batched(names, per_row, strict=False))
     ]
 
 

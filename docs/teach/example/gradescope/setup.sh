@@ -19,7 +19,7 @@ import rattler
 
 
 async def install():
-    names = ["python 3.12.*", "pip", "bubblewrap >=0.8", "go-nocgo >=1.19"]
+    names = ["python 3.15.*", "pip", "bubblewrap >=0.8", "go-nocgo >=1.19"]
     machine = rattler.VirtualPackage.detect()
     packages = await rattler.solve(["conda-forge"], names, virtual_packages=machine)
     await rattler.install(packages, Path("python").absolute(), show_progress=False)

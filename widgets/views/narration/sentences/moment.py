@@ -2,7 +2,7 @@
 
 import re
 from functools import cached_property
-from typing import TypeVar, cast
+from typing import cast
 
 from msgspec import Struct
 
@@ -20,8 +20,6 @@ from raftcore.vocabulary.events import (
     Halted,
     RoleChanged,
 )
-
-E = TypeVar("E", bound=AnyEvent)
 
 MAX_EVENTS = 1_000
 """The maximum number of simultaneous events to read. Even a busy cluster has far fewer."""
@@ -156,7 +154,7 @@ class EventContext:
         """A server just before the event."""
         return self.before.servers[name]
 
-    def later(self, kind: type[E], server: Address) -> list[E]:
+    def later[E: AnyEvent](self, kind: type[E], server: Address) -> list[E]:
         """The moment's later events of this kind that have `server` as their server or source."""
         candidates = (
             event for event in self.moment.events[self.place + 1 :] if isinstance(event, kind)

@@ -1,8 +1,9 @@
 """Helpers for passing arguments to functions."""
 
 from collections.abc import Callable
-from inspect import signature
 from typing import Any, TypeGuard
+
+from raftcore._support.signatures import signature_of
 
 
 def takes_one_argument(function: object) -> bool:
@@ -19,7 +20,7 @@ def _accepts(function: object, *arguments: object) -> bool:
     if not callable(function):
         return False
     try:
-        signature(function).bind(*arguments)
+        signature_of(function).bind(*arguments)
     except TypeError:
         return False
     except ValueError:  # some built-in functions have no signature

@@ -65,15 +65,17 @@ def _first_method(owner: type) -> FunctionType | None:
     return None
 
 
-def code_of(function: Any) -> CodeType | None:
-    """The code object of any callable, without its decorators, or None."""
+def function_behind(function: Any) -> Any:
+    """What a call of any callable runs, without its decorators; None if that is unknown."""
     function = inspect.unwrap(function)
     while isinstance(function, partial):
         function = inspect.unwrap(function.func)
-    code = getattr(function, "__code__", None)
-    if code is None:
-        call_method = vars(type(function)).get("__call__")
-        code = getattr(call_method, "__code__", None)
+    return function if hasattr(function, "__code__") else vars(type(function)).get("__call__")
+
+
+def code_of(function: Any) -> CodeType | None:
+    """The code object of any callable, without its decorators, or None."""
+    code = getattr(function_behind(function), "__code__", None)
     return code if isinstance(code, CodeType) else None
 
 
@@ -133,3 +135,11 @@ def is_user_module(module: ModuleType) -> bool:
     file = getattr(module, "__file__", None)
     places = [file] if file else getattr(module, "__path__", None)
     return places is not None and all(map(is_user_code, places))
+
+
+def is_own_module(module: object) -> bool:
+    """Whether this is a module of the user's, such as a notebook or one that was made by hand."""
+    if not isinstance(module, ModuleType):
+        return False
+    is_imported = module.__name__ in sys.modules
+    return module.__name__ == "__main__" or not is_imported or is_user_module(module)

@@ -41,7 +41,7 @@ from raftcore.fuzz.reports.counterexample import Counterexample
 from raftcore.fuzz.reports.exclusions import Exclusions
 from raftcore.fuzz.runner import run_and_check, run_seed, with_long_timeout
 from raftcore.fuzz.runs.random_run import RandomRun
-from raftcore.fuzz.seeds import map_seeds
+from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.nodes.mit import MitRaft
 from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterministic_node
 from raftcore.user_code.node_plugin import NodeType, is_node_type
@@ -52,7 +52,7 @@ from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError
 from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.validation import as_list
-from raftcore.workers import count_cores, pack
+from raftcore.workers import count_cores
 
 RANDOM = "random"
 PARTS = (*dict.fromkeys(scenario.part for scenario in SCENARIOS.values()), RANDOM)
@@ -557,7 +557,7 @@ def _shrink_all(
     work = partial(_shrink_one, failures, jobs)
     workers = min(cores, len(positions))
     # Without worker processes, the shrinking runs here and can show its own progress.
-    if workers <= 1 or pack(work) is None:
+    if workers <= 1 or single_core_note(work, workers):
         work = partial(work, show_position=show_position)
     with closing(map_seeds(work, positions, workers, show_position)) as counterexamples:
         for position, counterexample in counterexamples:

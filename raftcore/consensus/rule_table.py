@@ -6,13 +6,13 @@ A student's function or a planted bug can replace any of them: `Rules(answer_req
 from collections.abc import Callable
 from collections.abc import Set as AbstractSet
 from functools import cache
-from inspect import signature
 from operator import is_
 from typing import Any, get_args, get_type_hints
 
 from msgspec.structs import astuple
 
 from raftcore._support.reprs import changed_fields, short_repr
+from raftcore._support.signatures import signature_of
 from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import (
     membership,
@@ -183,7 +183,7 @@ def _check_rule(name: str, rule: object) -> None:
         )
     argument_types, _ = rule_types(name)
     try:
-        parameters = signature(rule)
+        parameters = signature_of(rule)
     except ValueError:  # some built-in functions have no signature
         return
     try:

@@ -13,13 +13,15 @@ from enum import Enum
 from functools import partial
 from hashlib import sha256
 from types import CodeType, FunctionType, MethodType, ModuleType
-from typing import Any, TypeVar
+from typing import Any
 
 import cloudpickle
 from msgspec import Struct, StructMeta
 
-from raftcore._support.source_lines import is_user_code, is_user_module
+from raftcore._support.lazy_imports import imported_value, run_lazy_imports
+from raftcore._support.source_lines import is_own_module, is_user_code
 from raftcore.study.code_references import imported_names, source_files, variable_paths
+from raftcore.workers.named_objects import reduce_named
 from raftcore.workers.packing import CachedFunction, generator_name
 
 _SCALARS = {type(None), bool, int, float, complex, str, bytes}
@@ -92,7 +94,7 @@ def _digest(root: object, visited: _Visited, count: int) -> str:
     digest = sha256()
     pending = [root]
     while pending:
-        value = pending.pop()
+        value = imported_value(pending.pop())
         if type(value) in _SCALARS:
             # Python refuses to write a very large integer in decimal.
             text = hex(value) if type(value) is int else ascii(value)
@@ -122,7 +124,7 @@ def _parts(value: Any) -> list[object]:
     if isinstance(value, CodeType):
         return [getattr(value, field) for field in _CODE_FIELDS]
     if isinstance(value, ModuleType):
-        return _attributes(value) if _is_own_module(value) else _library_name(value.__name__, "")
+        return _attributes(value) if is_own_module(value) else _library_name(value.__name__, "")
     if isinstance(value, type | FunctionType | CachedFunction) and _is_in_library(value):
         return _library_name(value.__module__, value.__qualname__)
     if isinstance(value, FunctionType):
@@ -157,8 +159,8 @@ def _instance_parts(value: Any) -> list[object]:
         return [value.__wrapped__]
     if isinstance(value, Enum):
         return [type(value), value.name, value.value]
-    if isinstance(value, TypeVar):  # cloudpickle would give it a random id
-        return [value.__name__]
+    if named_recipe := reduce_named(value):
+        return list(named_recipe)
     if hasattr(type(value), "__raft_contents__"):
         return [type(value), value.__raft_contents__()]
     if name := generator_name(value):
@@ -189,6 +191,7 @@ def _variables(function: FunctionType) -> dict[str, object]:
             variables[name] = cell
     if not is_user_code(code.co_filename):
         return variables
+    run_lazy_imports(function)
     for name, *attributes in variable_paths(code):
         if name not in function.__globals__:
             continue
@@ -196,20 +199,12 @@ def _variables(function: FunctionType) -> dict[str, object]:
         value = function.__globals__[name]
         # After `settings.SIZE`, the rest of that module does not count.
         for attribute in attributes:
-            if not _is_own_module(value) or attribute not in vars(value):
+            if not is_own_module(value) or attribute not in vars(value):
                 break
             path += f".{attribute}"
-            value = vars(value)[attribute]
+            value = imported_value(vars(value)[attribute])
         variables[path] = value
     return variables
-
-
-def _is_own_module(module: object) -> bool:
-    """Whether this is a module of the user's, such as a notebook or one that was made by hand."""
-    if not isinstance(module, ModuleType):
-        return False
-    is_imported = module.__name__ in sys.modules
-    return module.__name__ == "__main__" or not is_imported or is_user_module(module)
 
 
 def _is_in_library(definition: Any) -> bool:
@@ -217,7 +212,7 @@ def _is_in_library(definition: Any) -> bool:
     if isinstance(definition, type) and not definition.__flags__ & _HEAP_TYPE:
         return True
     module = sys.modules.get(definition.__module__)
-    if module is None or _is_own_module(module):
+    if module is None or is_own_module(module):
         return False
     member: object = module
     for name in definition.__qualname__.split("."):

@@ -24,6 +24,7 @@ from types import (
 )
 from typing import Any
 
+from raftcore._support.lazy_imports import run_lazy_imports
 from raftcore._support.source_lines import is_user_code
 from raftcore.user_code.bytecode import TRUTH_TESTS, function_of, inner_code
 from raftcore.vocabulary.errors import ConfigError
@@ -171,6 +172,7 @@ def _variables(function: FunctionType) -> Iterator[object]:
             yield cell.cell_contents
         except ValueError:
             yield _UNKNOWN
+    run_lazy_imports(function)
     for code in (function.__code__, *inner_code(function.__code__)):
         for instruction in dis.get_instructions(code):
             if instruction.opname == "LOAD_GLOBAL":

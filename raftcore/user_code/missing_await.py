@@ -11,6 +11,7 @@ from contextlib import suppress
 from itertools import pairwise
 from types import CodeType, FunctionType
 
+from raftcore._support.lazy_imports import run_lazy_imports
 from raftcore._support.source_lines import is_user_code, line_of
 from raftcore.user_code.bytecode import TRUTH_TESTS, function_of, inner_code
 from raftcore.vocabulary.errors import ConfigError
@@ -42,6 +43,7 @@ def check_awaits(title: str, program: object) -> None:
 
 
 def _outer_variables(function: FunctionType) -> dict[str, object]:
+    run_lazy_imports(function)
     variables = dict(function.__globals__)
     for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
         with suppress(ValueError):  # the enclosing function has not yet assigned it

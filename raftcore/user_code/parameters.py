@@ -7,14 +7,16 @@ strings have no quotes. A word is one such argument of a command, as in `TRANSFE
 import inspect
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from functools import reduce
 from inspect import Parameter
 from math import isfinite
-from types import SimpleNamespace
-from typing import Any, get_type_hints
+from operator import or_
+from typing import Annotated, Any, NewType, TypeAliasType, Union, get_args, get_origin
 
 import msgspec
 
 from raftcore._support.reprs import short_repr
+from raftcore._support.signatures import SENTINEL, evaluate_hint, signature_of
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError
 from raftcore.vocabulary.scalars import is_whole_float
 from raftcore.vocabulary.values import as_string, decode_value, encode_value
@@ -43,7 +45,7 @@ class Parameters:
         self._signature = inspect.Signature(parameters)
         self._keyword_only = [
             name
-            for name, parameter in inspect.signature(function).parameters.items()
+            for name, parameter in signature_of(function).parameters.items()
             if parameter.kind is Parameter.KEYWORD_ONLY
         ]
         self._names = [parameter.name for parameter in parameters]
@@ -141,7 +143,7 @@ def _convert(text: str, kind: Any) -> Any:
 def _after_store(verb: str, function: Callable[..., Any]) -> list[Parameter]:
     """The parameters that the words of a command fill."""
     try:
-        parameters = list(inspect.signature(function).parameters.values())
+        parameters = list(signature_of(function).parameters.values())
     except ValueError:  # it is not written in Python
         parameters = []
     if not parameters or parameters[0].kind not in _POSITIONAL:
@@ -160,11 +162,8 @@ def _type_of(verb: str, function: Callable[..., Any], parameter: Parameter) -> A
     """A parameter's annotation, or else the type of its default, or else Any."""
     if parameter.annotation is Parameter.empty:
         return type(parameter.default) if type(parameter.default) in _TYPE_NAMES else Any
-    # Only this annotation is evaluated, since the store's may be imported just for type checkers.
-    annotated = SimpleNamespace(__annotations__={parameter.name: parameter.annotation})
-    namespace = getattr(inspect.unwrap(function), "__globals__", {})
-    with suppress(NameError, AttributeError, SyntaxError, TypeError):
-        kind = get_type_hints(annotated, namespace)[parameter.name]
+    kind = _plain_type(evaluate_hint(parameter.annotation, function))
+    with suppress(NameError, AttributeError, SyntaxError, TypeError, RecursionError):
         # msgspec calls a type that it can't convert to a CustomType.
         if kind is object or not isinstance(
             msgspec.inspect.type_info(kind), msgspec.inspect.CustomType
@@ -174,6 +173,20 @@ def _type_of(verb: str, function: Callable[..., Any], parameter: Parameter) -> A
         f"{verb} can't convert text to {inspect.formatannotation(parameter.annotation)} for "
         f"{parameter.name}; annotate it with str, int, float, bool, list or dict"
     )
+
+
+def _plain_type(kind: Any) -> Any:
+    """The type without its other names, and without sentinels, which no word can stand for."""
+    if isinstance(kind, TypeAliasType):
+        return _plain_type(kind.__value__)
+    if isinstance(kind, NewType):
+        return _plain_type(kind.__supertype__)
+    if get_origin(kind) is Annotated:
+        return _plain_type(get_args(kind)[0])
+    if get_origin(kind) is Union:
+        members = [member for member in get_args(kind) if not isinstance(member, SENTINEL)]
+        return reduce(or_, map(_plain_type, members)) if members else Any
+    return kind
 
 
 def _is_required(parameter: Parameter) -> bool:

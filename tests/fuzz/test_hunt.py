@@ -10,6 +10,7 @@ from threading import Lock
 
 import pytest
 from helpers.broken_rules import deny_every_vote, read_at_once
+from helpers.mentions import Mentions
 from helpers.rule_changes import compare_terms_only
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
@@ -170,7 +171,8 @@ def test_rules_that_cannot_be_pickled_are_tested_on_one_core() -> None:
     mine = Rules(answer_request_vote=answer)
     assert hunt(mine, seeds=[7], cores=2, on_progress=messages.append) is None
     assert hunt(mine, seeds=[7], cores=1, on_progress=messages.append) is None
-    note = " (on one core: the rules hold an object that cannot be pickled)"
+    note = messages[0].removeprefix("seed 7: no violation")
+    assert note == Mentions("one core … one_at_a_time … answer … lock")
     assert messages[0::2] == [f"seed 7: no violation{note}", "seed 7: no violation"]
     assert messages[1] == f"{messages[3]}{note}"
 

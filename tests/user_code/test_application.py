@@ -160,7 +160,7 @@ def test_a_wrong_call_never_reaches_the_log(command) -> None:
         {"mine": lambda: 1},
         {"mine": lambda _store, *, amount: amount},
         {"S1": [transfer], "rest": [transfer]},
-        [defined_in_cell("def mine(store, a: 'Unknown'): ...", "cell")],
+        [defined_in_cell("def mine(store, a: 'property'): ...", "cell")],
         [defined_in_cell("async def mine(store): ...", "cell")],
     ],
 )

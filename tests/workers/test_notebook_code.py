@@ -5,6 +5,7 @@ from textwrap import dedent
 
 import pytest
 
+from raftcore import ConfigError
 from raftcore.fuzz.seeds import map_seeds
 from raftcore.workers import pack
 
@@ -78,7 +79,8 @@ def test_function_of_a_cell_works_in_a_worker(cell: str) -> None:
     ["__import__('threading').Lock()", "type('Stays', (), {'__reduce__': lambda it: it.gone})()"],
 )
 def test_function_that_cannot_be_pickled_is_detected(held: str) -> None:
-    assert pack(work_of(f"held = {held}\ndef work(seed): return held")) is None
+    with pytest.raises(ConfigError, match="held, which work uses"):
+        pack(work_of(f"held = {held}\ndef work(seed): return held"))
     assert pack(work_of("def work(seed): return seed"))
 
 

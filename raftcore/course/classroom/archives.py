@@ -8,6 +8,8 @@ from pathlib import Path
 from tempfile import mkdtemp
 from zipfile import ZIP_DEFLATED, ZIP_STORED, ZipFile, ZipInfo
 
+from raftcore._support.stopwatch import local_time
+
 ARCHIVES = (".zip", ".tar", ".gz", ".tgz", ".7z", ".rar", ".bz2", ".xz")
 """The suffixes of archives. The last four can't be unpacked; they are listed so we can say so."""
 
@@ -101,7 +103,9 @@ def _name_of(member: ZipInfo) -> str:
 def zip_bytes(members: Iterable[tuple[str, bytes]]) -> bytes:
     """The contents of a ZIP file whose members have these names and contents."""
     file = BytesIO()
-    with ZipFile(file, "w", ZIP_DEFLATED) as archive:
+    with ZipFile(file, "w") as archive:
         for name, contents in members:
-            archive.writestr(name, contents)
+            # By default, zipfile would take the date from SOURCE_DATE_EPOCH, if that is set.
+            member = ZipInfo(name, local_time())
+            archive.writestr(member, contents, ZIP_DEFLATED)
     return file.getvalue()

@@ -29,7 +29,7 @@ README = """# {title}
 **On a JupyterHub of your course**, the lab is installed. Run `!raft-lab labs labs` in a notebook's
 cell, which copies the labs into the folder `labs`.
 
-**On your own computer**, you need Python 3.15, and the Raft lab.
+**On your own computer**, you need Python 3.15 or 3.14, and the Raft lab.
 {how_to_start}
 The lab tells you which folder your labs are in.
 

@@ -11,6 +11,7 @@ from importlib.util import resolve_name
 from types import CodeType, ModuleType
 from typing import Any, NoReturn
 
+from raftcore._support.lazy_imports import imported_value
 from raftcore.nodes import protocol
 from raftcore.nodes.node import Node
 from raftcore.user_code.errors import raised_error, rule_wrapper
@@ -27,6 +28,7 @@ NODE_MODULES = (
     *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/server_names"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
     *("vocabulary/regions", "vocabulary/timing", "_support/natural_order"),
+    *("_support/lazy_imports", "_support/signatures"),
     *("_support/console", "_support/reprs", "_support/small_tables", "_support/source_lines"),
     *("course/project/python_loader", "course/submissions/project_runner"),
 )
@@ -55,9 +57,10 @@ def load_node(main: str, sources: dict[str, bytes]) -> type[Node]:
         raise
     except (Exception, SystemExit) as error:  # noqa: BLE001  it becomes a RuleError
         raise raised_error(main, error, is_node=True) from None
+    members = {name: imported_value(value) for name, value in vars(module).copy().items()}
     node_classes = {
         name: value
-        for name, value in vars(module).items()
+        for name, value in members.items()
         if isinstance(value, type) and issubclass(value, Node) and value is not Node
     }
     if not node_classes:

@@ -25,9 +25,9 @@ from raftcore.course.submissions.source_text import (
 BLOCK_START = re.compile(r"""^(?!(?:else|elif|except|finally)\b)(?=[\w@"'])""", re.MULTILINE)
 """The start of a line that may begin a statement outside of functions."""
 
-DEFINITION = re.compile(r"\s*(?:(?:async\s+)?def|class)\s+(\w+)|(\w+)\s*(?::.*)?=")
-"""Matches `def name`, `class name` (group 1), or `name = …` and `name: type = …` (group 2)."""
-IMPORT = re.compile(r"(?:from\s+\S+\s+)?import\b(.*)", re.DOTALL)
+DEFINITION = re.compile(r"\s*(?:(?:async\s+)?def|class|type)\s+(\w+)|(\w+)\s*(?::.*)?=")
+"""Matches `def name`, `class name`, `type name` (group 1), or `name = …`, `name: T = …` (2)."""
+IMPORT = re.compile(r"(?:lazy\s+)?(?:from\s+\S+\s+)?import\b(.*)", re.DOTALL)
 """Matches `import …` and `from module import …`. The group is the text after `import`."""
 
 

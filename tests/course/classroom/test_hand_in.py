@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import time
 from contextlib import chdir
 from pathlib import Path
 from random import Random
@@ -184,3 +185,14 @@ def test_an_id_is_doubted_unless_the_hub_or_the_account_has_it(
     monkeypatch.setattr("getpass.getuser", lambda: "u-ada")
     hand_in("hw", student=student, challenges=["Two leaders"])
     assert ("CHECK YOUR ID" in capsys.readouterr().out) == is_doubted
+
+
+@pytest.mark.parametrize("epoch", ["1", "315532800", "never"])
+def test_the_zip_file_has_todays_date_whatever_a_build_system_has_set(receipt, monkeypatch, epoch):
+    monkeypatch.setenv("SOURCE_DATE_EPOCH", epoch)
+    Path("vote.py").write_text(SOLUTION, encoding="utf-8")
+    year = time.localtime().tm_year
+    receipt(exercises=["01"])
+
+    with ZipFile("week.zip") as archive:
+        assert min(member.date_time[0] for member in archive.infolist()) >= year

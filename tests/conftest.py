@@ -5,6 +5,7 @@ import os
 import signal
 import sys
 from collections.abc import Iterator
+from itertools import groupby
 from typing import Any
 
 import pytest
@@ -12,7 +13,7 @@ from helpers.golden import Golden
 from helpers.needs import skip_or_fail
 from helpers.open_labs import close_labs
 from helpers.paths import ROOT
-from helpers.samples import ALL_CASES
+from helpers.samples import ALL_CASES, sample
 from helpers.seeds import FIRST_SEED
 from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling
@@ -70,6 +71,23 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         item.add_marker("browser")
 
 
+@pytest.hookimpl(trylast=True)  # after -k and -m, so that each selected test keeps a case
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Keep a `sample` of the cases of each test that has the mark of that name."""
+    left_out = set()
+    marked_items = [item for item in items if item.get_closest_marker("sample")]
+    marked_items.sort(key=_test_name)
+    for _, group in groupby(marked_items, _test_name):
+        cases = list(group)
+        left_out |= set(cases) - set(sample(cases, **cases[0].get_closest_marker("sample").kwargs))
+    config.hook.pytest_deselected(items=list(left_out))
+    items[:] = [item for item in items if item not in left_out]
+
+
+def _test_name(item: pytest.Item) -> str:
+    return item.nodeid.partition("[")[0]
+
+
 def pytest_collection_finish() -> None:
     """Leave the thousands of collected tests out of each garbage collection.
 
@@ -88,6 +106,14 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     for mark in (*item.iter_markers("go"), *item.iter_markers("pysyncobj")):
         if missing := mark.kwargs["missing"]:
             skip_or_fail(missing)
+
+
+@pytest.fixture(autouse=True, scope="module")
+def _short_garbage_collections() -> Iterator[None]:
+    """What a file's tests leave in caches would slow down each later collection."""
+    yield
+    gc.collect()
+    gc.freeze()
 
 
 @pytest.fixture
@@ -128,13 +154,16 @@ class FixturesMadeOnce(LoadScopeScheduling):
     """Gives each file to the next process that is free, and those with most tests first: the tests
     of a file share fixtures.
 
-    So do all tests that need a browser, and all of live clusters. Those of robustness stay together
-    so that they start early: the longest of all tests would otherwise run last, and alone.
+    So do all tests of live clusters, and each half of those that need a browser, which take too
+    long for one process. Those of robustness stay together so that they start early: the longest of
+    all tests would otherwise run last, and alone.
     """
 
-    FOLDERS = ("tests/browser/", "tests/live/", "tests/robustness/")
+    FOLDERS = ("tests/live/", "tests/robustness/")
 
     def _split_scope(self, nodeid: str) -> str:
+        if nodeid.startswith("tests/browser/"):
+            return "browser, first half" if nodeid < "tests/browser/test_ri" else "browser"
         return next(
             (folder for folder in self.FOLDERS if nodeid.startswith(folder)),
             nodeid.partition("::")[0],

@@ -60,26 +60,54 @@ def browser_errors(console: list[str]) -> list[str]:
     return console
 
 
+class SharedNotebook:
+    """The page that the tests share. It has a touch screen, and knows nothing of others."""
+
+    TESTS_PER_PAGE = 30
+    """JupyterLab keeps thousands of nodes of each closed lab, which slow down the later tests."""
+
+    def __init__(self, jupyter: Jupyter, browser: Browser, console: list[str]) -> None:
+        self._jupyter = jupyter
+        self._browser = browser
+        self._console = console
+        self._page: Page | None = None
+        self._uses = 0
+
+    def page_for_next_test(self) -> Page:
+        if self._uses % self.TESTS_PER_PAGE == 0:
+            if self._page:
+                self._page.context.close()
+                self._jupyter.end_kernels()
+            self._page = self._open()
+        self._uses += 1
+        return self._page
+
+    def _open(self) -> Page:
+        # fewer pixels to draw
+        context = self._browser.new_context(
+            base_url=self._jupyter.url, viewport=WINDOW, has_touch=True, device_scale_factor=0.5
+        )
+        page = context.new_page()
+        errors = self._console
+        page.on("console", lambda said: errors.append(said.text) if said.type == "error" else None)
+        page.on("pageerror", lambda error: errors.append(f"exception: {error.stack}"))
+        open_notebook(page, write_notebook(self._jupyter.folder, SHARED, ""))
+        return page
+
+
 @pytest.fixture(scope="package")
-def shared_notebook(jupyter: Jupyter, browser: Browser, console: list[str]) -> Page:
-    """It has a touch screen, and knows nothing of others."""
-    # fewer pixels to draw
-    context = browser.new_context(
-        base_url=jupyter.url, viewport=WINDOW, has_touch=True, device_scale_factor=0.5
-    )
-    page = context.new_page()
-    page.on("console", lambda said: console.append(said.text) if said.type == "error" else None)
-    page.on("pageerror", lambda error: console.append(f"exception: {error.stack}"))
-    open_notebook(page, write_notebook(jupyter.folder, SHARED, ""))
-    return page
+def shared_notebook(jupyter: Jupyter, browser: Browser, console: list[str]) -> SharedNotebook:
+    return SharedNotebook(jupyter, browser, console)
 
 
 @pytest.fixture
-def notebook(shared_notebook: Page, browser_errors: list[str]) -> Iterator[Page]:
-    yield shared_notebook
-    clear(shared_notebook)
-    shared_notebook.set_viewport_size(WINDOW)
-    use_theme(shared_notebook, LIGHT)
+def notebook(shared_notebook: SharedNotebook, browser_errors: list[str]) -> Iterator[Page]:
+    page = shared_notebook.page_for_next_test()
+    browser_errors.clear()  # what JupyterLab says as it starts is not about this test
+    yield page
+    clear(page)
+    page.set_viewport_size(WINDOW)
+    use_theme(page, LIGHT)
     # anywidget reports each model that starts late, as on a busy machine. Our views recover.
     errors = [error for error in browser_errors if "Failed to initialize model" not in error]
     assert errors == [], "the browser's console said this"

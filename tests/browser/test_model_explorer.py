@@ -79,6 +79,7 @@ def test_a_person_goes_back_from_a_violation_and_goes_another_way(notebook: Page
     expect(said.last).to_have_text("S3 restarts", timeout=LIMIT_MS)
 
 
+@pytest.mark.sample(every=3)
 @pytest.mark.parametrize("width", [540, 1200], ids=["beside a docked lab", "alone"])
 @pytest.mark.parametrize("size", [3, 5])
 def test_the_explorer_fits_into_a_laptops_notebook_on_any_path(

@@ -413,6 +413,7 @@ STOP_ENDLESS_REQUESTS = """{
 }"""
 
 
+@pytest.mark.sample(every=2)
 @pytest.mark.parametrize("seed", range(3))
 def test_the_views_of_a_page_come_to_rest_at_any_width(open_page, seed: int):
     random = Random(seed)

@@ -57,6 +57,7 @@ def test_the_moments_of_the_design(notebook: Page, size: Size):
     assert not screen.defects, screen.report()
 
 
+@pytest.mark.sample(every=2)
 @each_size
 @pytest.mark.parametrize("group", GROUPS)
 def test_every_scene(notebook: Page, group: str, size: Size):

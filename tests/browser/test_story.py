@@ -121,6 +121,7 @@ def test_a_story_in_a_notebook_leads_into_the_live_lab(notebook: Page):
     expect(server(page, "S2")).to_contain_text("term 1")
 
 
+@pytest.mark.sample(every=5)
 @pytest.mark.parametrize(
     "code",
     [TOLD_RUN.format(size=3), TOLD_RUN.format(size=5), LONG_CAPTION],

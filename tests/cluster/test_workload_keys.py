@@ -31,6 +31,7 @@ def write(cluster: Cluster, random: Random, key: str, value: str) -> None:
             cluster.client(client).get(key)  # waits for the write
 
 
+@pytest.mark.sample(every=3)
 @pytest.mark.parametrize("seed", seeds(25, weekly=300))
 def test_the_users_last_write_to_each_key_stays(seed: int):
     random = Random(seed)

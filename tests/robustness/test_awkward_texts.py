@@ -127,6 +127,7 @@ def shown_labels(figure) -> list[str]:
     return list(map(as_plotly_shows, labels))
 
 
+@pytest.mark.sample(every=3)
 @every_markup
 def test_figures_of_a_run_show_keys_and_values_as_written(text):
     run = run_with(text)
@@ -145,6 +146,7 @@ def test_figures_of_a_run_with_all_texts_have_no_markup():
     shown_labels(LivePlot(run).figure)
 
 
+@pytest.mark.sample(every=3)
 @every_text
 def test_figures_of_a_campaign_show_columns_and_parameters_as_written(text):
     x, y, by = f"x {text}", f"y {text}", f"by {text}"
@@ -166,6 +168,7 @@ def test_figures_of_a_campaign_show_columns_and_parameters_as_written(text):
     assert_shown(text, "".join(shown_labels(figures.sweep(table, x, y))))
 
 
+@pytest.mark.sample(every=4)
 @pytest.mark.parametrize(
     "text", [*AWKWARD_TEXTS, "extent", "names at the ends", "at_ms"], ids=ascii
 )
@@ -189,6 +192,7 @@ def picture_text(svg: str) -> str:
     return "".join(ET.fromstring(svg).itertext())
 
 
+@pytest.mark.sample(every=3)
 @every_text
 def test_still_pictures_are_valid_and_have_no_markup(text):
     run = run_with(text)
@@ -216,6 +220,7 @@ def test_an_exported_page_has_no_markup(tmp_path):
         assert "<zz" not in html
 
 
+@pytest.mark.sample(every=3)
 @every_text
 def test_a_story_shows_its_title_and_captions_as_written_or_refuses_them(text, tmp_path):
     try:
@@ -258,6 +263,7 @@ def test_the_results_of_a_class_show_names_and_code_as_written(text, tmp_path):
         assert list(formulas_in(table.read_bytes())) == []
 
 
+@pytest.mark.sample(every=3)
 @every_text
 def test_a_handout_shows_a_teachers_titles_as_written(text, tmp_path, monkeypatch):
     title = f"{text} title"

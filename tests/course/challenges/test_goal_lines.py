@@ -191,6 +191,7 @@ def false_claims(start: Start, cluster: Cluster) -> set[str]:
     return false_lines
 
 
+@pytest.mark.sample(every=3)
 @pytest.mark.parametrize("challenge", CHALLENGES.values(), ids=CHALLENGES)
 @pytest.mark.parametrize(
     "seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 6))]

@@ -108,7 +108,7 @@ def test_one_log_is_not_shown(size: int, term: int):
 @pytest.mark.parametrize("size, term", [(3, 4), (4, 3)])
 def test_longer_logs_get_a_yes_with_the_servers_in_any_order(size: int, term: int):
     random = Random(0)
-    for logs in sorted(reachable_logs(size, term, MODEL_ENTRIES)):
+    for logs in sample(sorted(reachable_logs(size, term, MODEL_ENTRIES)), every=9):
         shuffled_logs = named(random.sample(logs, size))
         assert can_arise(shuffled_logs).possible, shuffled_logs
 

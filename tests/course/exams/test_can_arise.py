@@ -14,6 +14,7 @@ from raftcore.course import can_arise
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
 
 
+@pytest.mark.sample(every=3)
 @pytest.mark.parametrize("seed", seeds(6, weekly=100))
 def test_no_state_of_a_random_run_gets_a_no(seed: int):
     random = Random(seed)

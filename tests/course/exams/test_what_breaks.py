@@ -117,6 +117,7 @@ def lost_commands(cluster: Cluster) -> list[Loss]:
     return losses
 
 
+@pytest.mark.sample(every=4)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [*changes_with("unsafe"), *UNSAFE_BUGS])
 def test_an_unsafe_change_ends_at_two_leaders_a_lost_command_or_a_wrong_answer(name: str):
@@ -138,6 +139,7 @@ def test_an_unsafe_change_ends_at_two_leaders_a_lost_command_or_a_wrong_answer(n
     assert "pipelining" not in answer.text
 
 
+@pytest.mark.sample(every=6)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MINORITY_INDEXES)
 def test_committing_an_index_that_a_minority_may_have_is_unsafe(name: str):
@@ -173,6 +175,7 @@ def test_a_stale_read_is_found_although_another_rule_is_changed_too():
     assert what_breaks(rules.replace(answer_repeated_command=answer_as_usual)).verdict == "unsafe"
 
 
+@pytest.mark.sample(every=5)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [*changes_with("stuck"), "35"])
 def test_a_stuck_change_lets_no_write_succeed_in_a_connected_majority(name: str):
@@ -191,6 +194,7 @@ def test_a_stuck_change_lets_no_write_succeed_in_a_connected_majority(name: str)
     assert not [it for it in cluster.trace[start:] if isinstance(it, Completed) and it.ok]
 
 
+@pytest.mark.sample(every=4)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", changes_with("no harm found"))
 def test_a_harmless_change_has_no_counterexample(name: str):
@@ -215,6 +219,7 @@ def test_departures_from_figure_2_follow_the_verdict():
     assert words_of(answer) == Mentions("No harm found … departs from Figure 2 … Vote Once")
 
 
+@pytest.mark.sample(every=4)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "number, omission",

@@ -150,6 +150,7 @@ def check_pair(
         assert OTHER_CALL in notice or OTHER_HARM in notice, f"{report}\n{run.violation}"
 
 
+@pytest.mark.sample(every=5)
 @pytest.mark.parametrize("number, first, second", list(one_pair_of_each_exercise()))
 def test_the_run_shows_the_mistake_of_the_report_or_says_that_it_does_not(
     number: str, first: str, second: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
@@ -170,6 +171,7 @@ PAIRS_IN_ONE_CALL = [
 ]
 
 
+@pytest.mark.sample(every=3)
 @pytest.mark.slow
 @pytest.mark.usefixtures("_shorter_search")
 @pytest.mark.parametrize(
@@ -194,6 +196,7 @@ HIDDEN_MISTAKES = {
 }
 
 
+@pytest.mark.sample(every=4)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", HIDDEN_MISTAKES)
 def test_a_mistake_that_ordinary_runs_hide_is_shown_or_not_put_first(name: str) -> None:

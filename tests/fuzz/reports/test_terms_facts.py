@@ -10,6 +10,7 @@ from random import Random
 import pytest
 from helpers.recorded_runs import run_of
 from helpers.rule_changes import CHANGES
+from helpers.samples import sample
 from helpers.seeds import seeds
 from msgspec.structs import replace
 
@@ -61,7 +62,9 @@ UNDONE_CANDIDACIES = [12_002, 12_190]
 """In these runs, a candidate crashes before its new term is on its disk."""
 
 
-@pytest.fixture(scope="module", params=[*seeds(16, weekly=300), *UNDONE_CANDIDACIES])
+@pytest.fixture(
+    scope="module", params=[*sample(seeds(16, weekly=300), every=3), *UNDONE_CANDIDACIES]
+)
 def told(request) -> Told:
     return Told(request.param)
 

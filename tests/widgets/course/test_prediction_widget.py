@@ -118,6 +118,7 @@ def watch(widget: PredictionWidget) -> Lab:
     return story_lab
 
 
+@pytest.mark.sample(every=3)
 @pytest.mark.parametrize("text", QUESTIONS)
 def test_show_it_plays_slowly_stops_with_a_caption_and_leaves_the_lab_alone(text: str) -> None:
     widget = predict(text, seed=1)

@@ -62,6 +62,7 @@ def answer(widget: PredictionWidget, *, right: bool = True) -> dict[str, object]
     return widget._view.state
 
 
+@pytest.mark.sample(every=2)
 @pytest.mark.parametrize("seed", seeds(4, weekly=40))
 def test_the_folder_earns_the_best_solution_of_each_id_after_every_step(seed: int) -> None:
     random = Random(seed)
@@ -147,6 +148,7 @@ def test_undo_tells_the_setup_from_equal_actions_of_the_student(seed: int) -> No
         assert lab.cluster.scenario.actions == setup
 
 
+@pytest.mark.sample(every=3)
 @pytest.mark.parametrize("name", CHALLENGES)
 def test_undo_takes_back_the_students_actions_and_never_the_setup(name: str) -> None:
     start = CHALLENGES[name].start(student_seed("ada", name))

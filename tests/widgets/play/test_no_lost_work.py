@@ -96,6 +96,7 @@ def check_undo(lab: Lab, order: list[str]) -> None:
     assert [new is not old for new, old in zip(new_runs, runs, strict=True)].count(True) == 1
 
 
+@pytest.mark.sample(every=2)
 @pytest.mark.parametrize("seed", seeds(12, weekly=200))
 def test_random_clicks_lose_only_what_the_user_deletes_or_takes_back(seed: int):
     random = Random(seed)

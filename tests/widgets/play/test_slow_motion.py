@@ -109,6 +109,7 @@ def random_script(cluster: Cluster, seed: int) -> list[object]:
     return results
 
 
+@pytest.mark.sample(every=4)
 @pytest.mark.parametrize(
     "seed", [pytest.param(seed, marks=[pytest.mark.slow] * (seed >= 5)) for seed in range(100)]
 )

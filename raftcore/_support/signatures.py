@@ -24,9 +24,12 @@ def signature_of(function: Callable[..., Any]) -> Signature:
 
 
 def hints_of(owner: Callable[..., Any]) -> dict[str, Any]:
-    """The evaluated hints of a function's parameters and result, or of a class's own fields."""
+    """The hints of a function or of a class's own fields, evaluated where that is possible."""
     hints = get_annotations(owner, format=Format.FORWARDREF)
-    return {name: evaluate_hint(hint, owner) for name, hint in hints.items()}
+    kinds = {name: evaluate_hint(hint, owner) for name, hint in hints.items()}
+    if isinstance(owner, type):  # msgspec refuses such a class, and must refuse its copy too
+        return {name: hints[name] if kind is Any else kind for name, kind in kinds.items()}
+    return kinds
 
 
 def evaluate_hint(hint: object, owner: Callable[..., Any]) -> Any:

@@ -163,15 +163,20 @@ def _type_of(verb: str, function: Callable[..., Any], parameter: Parameter) -> A
     if parameter.annotation is Parameter.empty:
         return type(parameter.default) if type(parameter.default) in _TYPE_NAMES else Any
     kind = _plain_type(evaluate_hint(parameter.annotation, function))
-    with suppress(NameError, AttributeError, SyntaxError, TypeError, RecursionError):
+    advice = "annotate it with str, int, float, bool, list or dict"
+    try:
         # msgspec calls a type that it can't convert to a CustomType.
         if kind is object or not isinstance(
             msgspec.inspect.type_info(kind), msgspec.inspect.CustomType
         ):
             return kind | None if parameter.default is None else kind
+    except NameError as error:
+        advice = f"in the hint of one of its fields, {error}"
+    except AttributeError, SyntaxError, TypeError, RecursionError:
+        pass  # msgspec does not support the type
     raise ConfigError(
         f"{verb} can't convert text to {inspect.formatannotation(parameter.annotation)} for "
-        f"{parameter.name}; annotate it with str, int, float, bool, list or dict"
+        f"{parameter.name}; {advice}"
     )
 
 

@@ -154,6 +154,41 @@ def work(seed):
         worker.submit(call_packed, pack(names["work"]), 1).result()
 
 
+@pytest.mark.parametrize(
+    "code, expected",
+    [
+        ("def label[T: str](store, text: T): return text", "7"),
+        ("def label(store, text: Annotated[Word, 'a note']): return text", "7"),
+        ("@dataclass\nclass Tag:\n a: Undefined\ndef label(store, text: Tag): ...", "Undefined"),
+    ],
+    ids=["a bound", "a new type", "an undefined field"],
+)
+def test_a_worker_converts_or_refuses_a_word_as_the_notebook_does(code, expected, worker) -> None:
+    work = run_cell(f"""
+from dataclasses import dataclass
+from typing import Annotated, NewType
+from raftcore import Cluster, ConfigError
+Word = NewType("Word", str)
+{code}
+def work(seed):
+    try:
+        return Cluster(1, commands=[label]).client().run("LABEL 7")
+    except ConfigError as error:
+        return error.args[0].split("'")[-2]""")["work"]
+
+    assert [work(1), worker.submit(call_packed, pack(work), 1).result()] == [expected] * 2
+
+
+@pytest.mark.parametrize(
+    "code", ["type Kind = {}", "Kind = NewType('Kind', {})", "Kind = TypeVar('Kind', bound={})"]
+)
+def test_a_fingerprint_changes_with_what_a_name_stands_for(code: str) -> None:
+    cell = f"from typing import NewType, TypeVar\n{code}\ndef work(seed): return Kind"
+    works = [run_cell(cell.format(kind))["work"] for kind in ("int", "float")]
+
+    assert fingerprint(works[0]) != fingerprint(works[1])
+
+
 def test_a_plot_takes_a_function_with_an_undefined_hint() -> None:
     terms = run_cell("def terms(cluster: Undefined): return {'size': len(cluster.servers)}")[
         "terms"

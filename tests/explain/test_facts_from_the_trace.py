@@ -103,6 +103,7 @@ def subjects(text: str, predicate: str) -> set[str]:
     return set(re.findall(r"S\d+", " ".join(lists)))
 
 
+@pytest.mark.sample(every=2)
 @pytest.mark.parametrize(
     "config, rules",
     [

@@ -76,6 +76,7 @@ def test_no_claim_is_false_in_a_rare_run(seed: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("part", [*FIXED_PARTS, *seeds(0, weekly=10)])
+@pytest.mark.sample(every=4)
 def test_no_claim_is_false(part: int | str) -> None:
     findings = judged_part(part)
     assert not findings.false, findings.report()

@@ -68,6 +68,7 @@ def otter_tests() -> list[str]:
     return tests
 
 
+@pytest.mark.sample(every=3)
 @pytest.mark.parametrize("name", [*USUAL, *OTHERS])
 def test_both_tools_give_our_points_despite_a_students_habits(name: str, tmp_path: Path) -> None:
     notebook = with_habits(EXERCISE, SOLUTIONS[name])

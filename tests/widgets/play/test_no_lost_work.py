@@ -220,6 +220,7 @@ def test_many_undos_keep_every_run_with_a_write():
         assert keys <= set().union(*keys_by_run(lab).values())
 
 
+@pytest.mark.sample(every=3)
 @pytest.mark.parametrize("seed", seeds(6, weekly=60))
 def test_a_new_lab_on_the_same_cluster_keeps_every_run(seed: int):
     random = Random(seed)

@@ -22,6 +22,11 @@ def local_time() -> tuple[int, int, int, int, int, int]:
     return time.localtime()[:6]
 
 
+def timestamp(date_time: tuple[int, int, int, int, int, int]) -> float:
+    """The seconds since 1970 for such a `local_time`."""
+    return time.mktime((*date_time, 0, 0, -1))
+
+
 def processor_seconds() -> float:
     """The processor time of this thread alone, or in Pyodide of the whole process."""
     return getattr(time, "thread_time", time.process_time)()

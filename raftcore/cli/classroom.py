@@ -10,6 +10,7 @@ import sys
 from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from zipfile import is_zipfile
 
 from msgspec.structs import replace
 
@@ -19,7 +20,13 @@ from raftcore._support.progress_line import ProgressLine
 from raftcore.cli.subcommands import Subcommands
 from raftcore.course.classroom.archives import Unpacker, UnreadableArchive
 from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
-from raftcore.course.classroom.class_grading import Grader, GradingJob, Mark, NotGraded
+from raftcore.course.classroom.class_grading import (
+    Grader,
+    GradingJob,
+    Mark,
+    NotGraded,
+    unless_unread,
+)
 from raftcore.course.classroom.course_file import (
     Assignment,
     Course,
@@ -168,7 +175,7 @@ def grade(args: argparse.Namespace) -> int:
     try:
         with TemporaryDirectory(prefix="raft-submissions-") as name:
             scratch = Path(name)
-            if not args.one and args.submissions.suffix.lower() == ".zip":
+            if not args.one and _is_download(args.submissions):
                 args.submissions = _unpack_download(args.submissions, scratch)
             course = load_course(args.course) if args.course else _course_from_options(args)
             if args.seed is not None:
@@ -179,6 +186,10 @@ def grade(args: argparse.Namespace) -> int:
     except KeyboardInterrupt:
         sys.stderr.write("\ninterrupted; run the same command to grade the rest\n")
         return 130
+
+
+def _is_download(path: Path) -> bool:
+    return path.suffix.lower() == ".zip" or (path.is_file() and is_zipfile(path))
 
 
 def _unpack_download(archive: Path, scratch: Path) -> Path:
@@ -231,7 +242,8 @@ def _grade_one(args: argparse.Namespace, course: Course, scratch: Path) -> int:
         for assignment in course.assignments
         for task in assignment.tasks
     ]
-    marks = dict(Grader(_settings(args, course), scratch, args.cores).grade(jobs))
+    grader = Grader(_settings(args, course), scratch, args.cores)
+    marks = {job: unless_unread(mark, work.unread) for job, mark in grader.grade(jobs)}
     marks_in_order = [marks[job] for job in jobs]
     grades = [mark.grade for mark in marks_in_order if isinstance(mark, Outcome)]
     if len(grades) < len(jobs):

@@ -15,6 +15,15 @@ def is_student_id(student: object) -> bool:
     return type(student) in (str, int) and str(student).strip().casefold() not in ("", PLACEHOLDER)
 
 
+def is_same_id(first: str | int, second: str | int) -> bool:
+    """Whether two ids give the same situations."""
+    return _id_key(first) == _id_key(second)
+
+
+def _id_key(name: str | int) -> str:
+    return normalize("NFC", str(name).strip().casefold())
+
+
 def student_seed(student: str | int, assignment: str | int) -> int:
     """Return a seed for this student and assignment, which is the same on every machine.
 
@@ -33,6 +42,5 @@ def student_seed(student: str | int, assignment: str | int) -> int:
             'it on the list of the class, such as student = "ada". Then run that cell and this one'
             " again"
         )
-    name = "\n".join(str(part).strip().casefold() for part in (assignment, student))
-    encoded_name = normalize("NFC", name).encode(errors="surrogatepass")
+    encoded_name = f"{_id_key(assignment)}\n{_id_key(student)}".encode(errors="surrogatepass")
     return int.from_bytes(sha256(encoded_name).digest()[:4], "big")

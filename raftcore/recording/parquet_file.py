@@ -17,7 +17,7 @@ import msgspec
 import pandas as pd
 import pyarrow as pa
 import pyarrow.parquet as pq
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr, shortened
@@ -99,6 +99,7 @@ class Header(Struct, frozen=True, kw_only=True):
         made_with: The versions of the software that wrote the file.
         events: The number of events.
         violations: The run's violations, or None if it was not checked.
+        is_solution: True in the file that a homework challenge has saved for its solution.
     """
 
     format: str = FORMAT
@@ -108,6 +109,7 @@ class Header(Struct, frozen=True, kw_only=True):
     now_ms: float
     events: int
     violations: tuple[Violation, ...] | None = None
+    is_solution: bool | UnsetType = UNSET
 
 
 class _FormatAndVersion(Struct):
@@ -227,6 +229,18 @@ def is_recording(path: Path) -> bool:
     return True
 
 
+def is_solution(path: Path) -> bool:
+    """Whether there is a recording whose header has `is_solution`."""
+    if not path.is_file():  # reading a pipe would block
+        return False
+    try:
+        with path.open("rb") as file:
+            _check_ends(file, str(path))
+            return b'"is_solution":true' in _check_footer(file, str(path))
+    except FileError, OSError:
+        return False
+
+
 def _check_ends(file: IO[bytes], name: str) -> None:
     if file.read(len(PARQUET)) != PARQUET:
         raise FileError(
@@ -243,16 +257,18 @@ def _check_ends(file: IO[bytes], name: str) -> None:
         )
 
 
-def _check_footer(file: IO[bytes], name: str) -> None:
-    """Refuse a Parquet file of another program, whose footer never names our header's key."""
+def _check_footer(file: IO[bytes], name: str) -> bytes:
+    """Return the footer. Refuse another program's file, which never names our header's key."""
     size = file.seek(0, SEEK_END)
     footer_end = file.seek(size - 8)  # before the footer's length and PARQUET
     footer_bytes = int.from_bytes(file.read(4), "little")
     if footer_bytes > footer_end:
         raise FileError(f"{name} is damaged: its footer is longer than the file")
     file.seek(footer_end - footer_bytes)
-    if _HEADER not in file.read(footer_bytes):
+    footer = file.read(footer_bytes)
+    if _HEADER not in footer:
         raise _not_ours(name)
+    return footer
 
 
 def _not_ours(name: str) -> FileError:

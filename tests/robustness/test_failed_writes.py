@@ -91,6 +91,7 @@ TESTED_HERE = {
     "raftcore/_support/atomic_files.py",
     "raftcore/cli/classroom.py",
     "raftcore/cli/copy_labs.py",
+    "raftcore/course/classroom/earlier_zip.py",  # in tests/course/classroom/test_hand_in_folders.py
     "raftcore/course/classroom/hand_in.py",
     "raftcore/course/classroom/handout.py",
     "raftcore/course/classroom/results.py",
@@ -104,10 +105,14 @@ TESTED_HERE = {
 }
 ONLY_OWN_FILES = {
     # temporary folders, caches and generated code
+    "raftcore/_support/file_lock.py",
     "raftcore/cli/open_tour.py",
     "raftcore/course/classroom/archives.py",
     "raftcore/course/classroom/class_grading.py",
+    "raftcore/course/classroom/receipt.py",
+    "raftcore/course/classroom/trial_grading.py",
     "raftcore/course/project/student_file.py",
+    "raftcore/course/submissions/last_graded.py",
     "raftcore/course/submissions/project_build.py",
     "raftcore/live/temporary_folder.py",
     "raftcore/nodes/go_program.py",

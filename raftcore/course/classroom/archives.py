@@ -1,14 +1,17 @@
 """Unpacks a platform's download, and the archives that students hand in."""
 
 import gzip
+import os
 import tarfile
 from collections.abc import Iterable
+from contextlib import suppress
 from io import BytesIO
 from pathlib import Path
 from tempfile import mkdtemp
 from zipfile import ZIP_DEFLATED, ZIP_STORED, ZipFile, ZipInfo
 
-from raftcore._support.stopwatch import local_time
+from raftcore._support.hidden_files import is_hidden
+from raftcore._support.stopwatch import local_time, timestamp
 
 ARCHIVES = (".zip", ".tar", ".gz", ".tgz", ".7z", ".rar", ".bz2", ".xz")
 """The suffixes of archives. The last four can't be unpacked; they are listed so we can say so."""
@@ -40,7 +43,7 @@ class Unpacker:
         """
         folder = Path(mkdtemp(dir=self._scratch))
         try:
-            if archive.suffix.lower() == ".zip":
+            if archive.suffix.lower() == ".zip" or _begins_like_zip(archive):
                 self._unzip(archive, folder)
             else:
                 self._untar(archive, folder)
@@ -58,6 +61,10 @@ class Unpacker:
                 member.filename = _name_of(member)
             self._check_members((member.filename, member.file_size) for member in members)
             zip_file.extractall(folder, members)  # noqa: S202  zipfile makes no links
+        for member in members:  # their dates tell which of two versions is newer
+            saved_s = timestamp(member.date_time)
+            with suppress(OSError):  # Windows has changed the member's name
+                os.utime(folder / member.filename, (saved_s, saved_s))
 
     def _untar(self, archive: Path, folder: Path) -> None:
         if archive.suffix.lower() not in (".tar", ".gz", ".tgz"):
@@ -88,6 +95,27 @@ class Unpacker:
             self._files_left -= 1
             if min(self._bytes_left, self._files_left) < 0:
                 raise UnreadableArchive(self._too_large)
+
+
+def _begins_like_zip(file: Path) -> bool:
+    with file.open("rb") as stream:
+        return stream.read(4) == b"PK\x03\x04"
+
+
+def has_member(file: Path, name: str) -> bool:
+    """Whether this is a ZIP file, whatever it is called, with a member of this name."""
+    with suppress(Exception):  # damaged data raises errors of many kinds
+        if _begins_like_zip(file):
+            with ZipFile(file) as archive:
+                return name in archive.namelist()
+    return False
+
+
+def only_subfolder(folder: Path) -> Path | None:
+    """The folder's only content, if that is a folder, as after a folder was compressed."""
+    paths = [path for path in folder.iterdir() if not is_hidden(Path(path.name))]
+    is_only = len(paths) == 1 and paths[0].is_dir() and not paths[0].is_symlink()
+    return paths[0] if is_only else None
 
 
 def _name_of(member: ZipInfo) -> str:

@@ -14,11 +14,11 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from raftcore.course.classroom.class_grading import GradingJob, Mark, NotGraded
+from raftcore.course.classroom.class_grading import GradingJob, Mark, NotGraded, unless_unread
 from raftcore.course.classroom.course_file import Assignment, Course, Override, Student
 from raftcore.course.classroom.csv_table import column_name
 from raftcore.course.classroom.roster_file import EXCUSED, UPLOAD_COLUMNS, read_roster
-from raftcore.course.classroom.tasks import PartTask, Task
+from raftcore.course.classroom.tasks import PartTask, Task, is_teachers, max_points
 from raftcore.course.classroom.uploads import Collected
 from raftcore.course.grading.grade import CONSEQUENCES
 from raftcore.course.grading.report import Grade
@@ -53,14 +53,8 @@ class Gradebook(Struct, frozen=True):
     seeds: dict[str, int] = {}
 
     def enter(self, job: GradingJob, mark: Mark) -> Mark:
-        """Record the mark and return it.
-
-        If no work was found but some files could not be read, the task counts as not graded.
-        """
-        if isinstance(mark, Outcome) and has_no_usable_work(mark) and not mark.counted:
-            unread_file_notes = self.collected[job.assignment].submissions[job.student].unread
-            if unread_file_notes:
-                mark = NotGraded(" ".join(unread_file_notes))
+        """Record the mark and return it. Work that could not be read counts as not graded."""
+        mark = unless_unread(mark, self.collected[job.assignment].submissions[job.student].unread)
         self.marks[job.assignment, job.student, job.task] = mark
         return mark
 
@@ -84,9 +78,11 @@ class Gradebook(Struct, frozen=True):
         outcomes = self.outcomes(assignment, author)
         mentions = "\n".join(map(_file_mentions, outcomes.values()))
         reasons = {}
-        for name in submission.files:
+        for name, file in submission.files.items():
             path = Path(name)
             readers = [task for task in assignment.tasks if path.suffix in task.suffixes]
+            if is_teachers(file, self.course.modules):
+                continue
             if path.name == "homework.ipynb" and (assignment.questions or assignment.challenges):
                 reasons[name] = "its answers and runs are graded from the files that it saves"
             elif not readers:
@@ -115,6 +111,17 @@ class Gradebook(Struct, frozen=True):
             (assignment, task, self.marks[assignment.name, assignment.author(student), task])
             for assignment, task in self.tasks
         ]
+
+    def costliest_first(self, student: Student) -> list[tuple[Assignment, Task, Mark]]:
+        """The student's marks, in each assignment those that lost the most points first."""
+        assignments = self.course.assignments
+
+        def position(entry: tuple[Assignment, Task, Mark]) -> tuple[int, int]:
+            assignment, task, mark = entry
+            points = mark.grade.points if isinstance(mark, Outcome) else 0
+            return assignments.index(assignment), points - max_points(task)
+
+        return sorted(self.marks_of(student), key=position)
 
     def override(self, assignment: Assignment, student: Student) -> Override | None:
         """The points set by hand for this student, or else for the group."""
@@ -248,8 +255,7 @@ class Gradebook(Struct, frozen=True):
         messages_by_mistake = defaultdict[tuple[str, str, str], dict[str, str]](dict)
         for student in self.course.students:
             for assignment, task, mark in self.marks_of(student):
-                submissions = self.collected[assignment.name].submissions
-                if isinstance(mark, Outcome) and assignment.author(student) in submissions:
+                if isinstance(mark, Outcome) and _is_attempt(mark):
                     for cause, message in _losses(task, mark.grade):
                         # NO_POINTS covers many mistakes, which only their messages tell apart.
                         pattern = FILES_AND_NUMBERS.sub("", message) if cause == NO_POINTS else ""
@@ -265,6 +271,11 @@ class Gradebook(Struct, frozen=True):
 def has_no_usable_work(outcome: Outcome) -> bool:
     """Whether the task got no points because its work was not found or could not be loaded."""
     return not outcome.grade.points and (outcome.is_refused or not outcome.counted)
+
+
+def _is_attempt(outcome: Outcome) -> bool:
+    """Whether the student has worked on the task, even if the code has a syntax error."""
+    return bool(outcome.counted or outcome.sources)
 
 
 def _file_mentions(outcome: Outcome) -> str:

@@ -1,7 +1,6 @@
 """Packs a student's work into one ZIP file, with a receipt that says what the grader will find.
 
-The receipt asks the grader's own functions about a copy of exactly the files that are packed. It
-runs none of the student's code, and needs neither the roster nor the teacher's seed.
+The receipt asks the grader's own functions. It needs neither the roster nor the teacher's seed.
 """
 
 import getpass
@@ -16,11 +15,12 @@ from raftcore._support.printable import printable
 from raftcore._support.reprs import short_repr
 from raftcore.course.classroom.archives import zip_bytes
 from raftcore.course.classroom.course_file import Assignment, check_assignment
+from raftcore.course.classroom.earlier_zip import back_up, check_nothing_is_better
 from raftcore.course.classroom.loose_files import RECEIPT
-from raftcore.course.classroom.receipt import Work, is_same_id, task_lines
+from raftcore.course.classroom.receipt import Survey
 from raftcore.course.classroom.roster_file import FOLDER_NAME
-from raftcore.course.classroom.uploads import files_in
-from raftcore.course.student_seed import student_seed
+from raftcore.course.classroom.uploads import why_skipped
+from raftcore.course.student_seed import is_same_id, student_seed
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_function
 
@@ -37,8 +37,9 @@ def hand_in(
 ) -> None:
     """Pack the work in the current folder into `<name>.zip`, and print a receipt.
 
-    The receipt has the points for questions and challenges. Code is found, but not graded.
-    An earlier ZIP file is replaced. Nothing is sent to the teacher.
+    Only what the tasks count is packed, with the files that this code imports. The receipt has the
+    points for exercises, questions and challenges. Each exercise takes a few seconds. An earlier
+    ZIP file with other contents moves to the folder `backups`. Nothing is sent to the teacher.
 
     Args:
         name: The name of the assignment.
@@ -50,6 +51,8 @@ def hand_in(
 
     Raises:
         ConfigError: The id is missing, or a task is unknown.
+        ControlError: An exercise got more points when it was last graded than its saved code
+            gets, or the earlier ZIP file has better work.
         OSError: The ZIP file can't be written.
     """
     student_seed(student, name)  # raises ConfigError for a missing id
@@ -63,58 +66,36 @@ def hand_in(
         challenges=tuple(challenges),
     )
     check_assignment(assignment)
+    folder = Path.cwd()
     with TemporaryDirectory(prefix="raft-hand-in-") as scratch:
-        now_s = Path(scratch).stat().st_mtime  # raftcore imports no clock
-        contents, ages_s, problems = _read_work(assignment, now_s)
-        work = Work(Path(scratch), ages_s)
-        for file_name, content in contents.items():
-            (work.folder / file_name).parent.mkdir(parents=True, exist_ok=True)
-            (work.folder / file_name).write_bytes(content)
-        lines = [
-            f"{name}: the work of {student}",
-            *_hub_lines(str(student)),
-            "",
-            *(f"- {line}" for line in (*task_lines(assignment, str(student), work), *problems)),
-            "",
-            f"{name}.zip contains:",
-            *(f"  {file_name}" for file_name in (*contents, RECEIPT)),
-        ]
+        survey = Survey(folder, sorted(_own_files(folder)), str(student), Path(scratch))
+        states = dict(survey.states(assignment))
+    contents = dict(sorted(survey.contents.items()))
+    lines = [
+        f"{name}: the work of {student}",
+        *_hub_lines(str(student)),
+        "",
+        *(f"- {title}: {state}" for title, state in states.items()),
+        *(f"- {problem}" for problem in survey.problems),
+        "",
+        f"{name}.zip contains:",
+        *(f"  {file_name}" for file_name in (*contents, RECEIPT)),
+    ]
     receipt = "".join(f"{printable(line)}\n" for line in lines)
     archive = zip_bytes([*contents.items(), (RECEIPT, receipt.encode())])
-    save_atomically(Path.cwd() / f"{name}.zip", lambda path: path.write_bytes(archive))
-    sys.stdout.write(f"{receipt}\nHand in {name}.zip. After any change, run this cell again.\n")
+    path = folder / f"{name}.zip"
+    check_nothing_is_better(path, str(student), states)
+    note = back_up(path, contents)
+    save_atomically(path, lambda file: file.write_bytes(archive))
+    advice = f"Hand in {name}.zip. After any change, run this cell again."
+    sys.stdout.write(f"{receipt}\n{note}{advice}\n")
 
 
-def _read_work(
-    assignment: Assignment, now_s: float
-) -> tuple[dict[str, bytes], dict[str, float], list[str]]:
-    """The contents and the age of each file that the grader reads, and why others are left out."""
-    suffixes = set(_suffixes(assignment))
-    contents = {}
-    ages_s = {}
-    problems = []
-    for name, file in files_in(Path.cwd()).items():
-        if file.suffix not in suffixes:
-            continue
-        try:
-            age_s = now_s - file.stat().st_mtime
-            contents[name] = file.read_bytes()
-        except OSError as error:
-            problems.append(f"{name}: NOT PACKED, since it can't be read ({error.strerror}).")
-        else:
-            ages_s[name] = age_s
-    return contents, ages_s, problems
-
-
-def _suffixes(assignment: Assignment) -> Iterator[str]:
-    if assignment.exercises:
-        yield from (".ipynb", ".py")
-    if assignment.project:
-        yield from (".py", ".go")
-    if assignment.questions:
-        yield ".json"
-    if assignment.challenges:
-        yield ".parquet"
+def _own_files(folder: Path) -> Iterator[Path]:
+    """The files that the grader would read, in the subfolders that the student may open."""
+    for parent, folder_names, file_names in folder.walk():
+        folder_names[:] = [name for name in folder_names if not why_skipped(parent / name)]
+        yield from (parent / name for name in file_names if not why_skipped(parent / name))
 
 
 def _hub_lines(student: str) -> Iterator[str]:

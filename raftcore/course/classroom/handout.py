@@ -11,7 +11,7 @@ from raftcore.course.classroom.assignment_notebooks import new_cell
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.lab_archive import how_to_start, lab_archive
 from raftcore.course.classroom.markdown_text import markdown_text
-from raftcore.course.classroom.receipt import notebook_name
+from raftcore.course.classroom.needed_files import notebook_name
 from raftcore.course.classroom.released_files import notebook_bytes, without_outputs
 from raftcore.course.classroom.task_trial import try_own_tasks
 from raftcore.course.grading.exercise import Exercise

@@ -5,6 +5,7 @@ that situation, whatever name the file has or contains. If a file shows that a r
 changed the task, the teacher gets a remark. It earns no points, since anyone can edit a file.
 """
 
+import re
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -15,7 +16,12 @@ from raftcore.course.challenges.challenge import MAX_POINTS
 from raftcore.course.grading.report import Grade, Result
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.question import QUESTIONS
-from raftcore.course.predictions.saved_answers import FILE_NAME, SavedAnswer, load_answers
+from raftcore.course.predictions.saved_answers import (
+    FILE_NAME,
+    SavedAnswer,
+    is_meant_as_answers,
+    load_answers,
+)
 from raftcore.course.student_seed import is_student_id, student_seed
 from raftcore.course.submissions.outcome import Outcome
 from raftcore.vocabulary.errors import FileError
@@ -47,12 +53,15 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
     saved_answers = list[tuple[Path, SavedAnswer]]()
     unknown_questions = set[str]()
     unreadable_files = list[str]()
+    unread = ""
     for file in (file for file in files if file.suffix == ".json"):
         try:
             answers = load_answers(file)
         except FileError as error:
             cause = str(error).replace(str(file), "it")
             unreadable_files.append(f"{file.name} ({cause})")
+            if is_meant_as_answers(file):
+                unread = f"{file.name} can't be read: {cause}"
             continue
         saved_answers += [(file, answer) for answer in answers if answer.question == question]
         unknown_questions |= {answer.question for answer in answers} - QUESTIONS.keys()
@@ -84,7 +93,7 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
             for title in sorted(unknown_questions)
         ]
     grade = answer_grade(question, 0, why + _unreadable_note(unreadable_files))
-    return Outcome(grade, remarks=tuple(remarks))
+    return Outcome(grade, remarks=tuple(remarks), unread=unread)
 
 
 def _answer_outcome(prediction: Prediction, saved_answer: SavedAnswer, file: Path) -> Outcome:
@@ -100,6 +109,20 @@ def _answer_outcome(prediction: Prediction, saved_answer: SavedAnswer, file: Pat
     elif saved_answer.digest and prediction.is_right and not saved_answer.was_right:
         remarks = (f"The answer is right, but was saved as wrong. {CAUSES}",)
     return Outcome(grade, file.name, remarks=remarks)
+
+
+def run_file(challenge: str) -> str:
+    """The name under which a homework challenge saves its run."""
+    return f"{slug(challenge)}.parquet"
+
+
+def slug(title: str) -> str:
+    """Convert a title to a file name.
+
+    >>> slug("exercise 01")
+    'exercise-01'
+    """
+    return re.sub(r"\W+", "-", title).strip("-")
 
 
 def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Outcome:
@@ -134,7 +157,9 @@ def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Ou
             " or with a release of the lab in which the challenge has another title."
         )
     why += _unreadable_note(unreadable_files)
-    no_attempt = Outcome(challenge_grade(challenge, 0, why))
+    own_names = [name for name in unreadable_files if slug(challenge).lower() in name.lower()]
+    unread = f"{own_names[0]} is damaged." if own_names else ""
+    no_attempt = Outcome(challenge_grade(challenge, 0, why), unread=unread)
     best = max(attempts, key=lambda attempt: attempt.grade.points, default=no_attempt)
     return best if best.grade.points == MAX_POINTS else replace(best, remarks=tuple(remarks))
 

@@ -3,7 +3,6 @@
 Jinja escapes every value, so text from a submission can't become markup.
 """
 
-import re
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -11,6 +10,7 @@ from urllib.parse import unquote
 
 from raftcore.course.classroom.course_file import Assignment, Student
 from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook, number
+from raftcore.course.classroom.homework import slug
 from raftcore.course.classroom.tasks import Task
 from raftcore.course.classroom.teacher_notes import teacher_notes
 from raftcore.course.submissions.outcome import Outcome
@@ -24,15 +24,6 @@ FEEDBACK = "feedback"
 """The folder in the results that has a subfolder for each student."""
 
 MISTAKES_SHOWN = 15
-
-
-def slug(title: str) -> str:
-    """Convert a title to a file name.
-
-    >>> slug("exercise 01")
-    'exercise-01'
-    """
-    return re.sub(r"\W+", "-", title).strip("-")
 
 
 def replay_name(assignment: Assignment, task: Task) -> str:

@@ -45,12 +45,21 @@ EXCUSED = "EX"
 """What a cell of Canvas's gradebook holds if the student is excused from the assignment."""
 
 FOLDER_NAME = re.compile(r"\w([\w .@+'-]{0,98}\w)?")
-"""Matches a valid id, group name or assignment name. Each of these becomes a folder's name."""
+"""Matches a valid id or assignment name. Each of these becomes a folder's name."""
 
 FOLDER_NAME_ADVICE = "use up to 100 letters and digits, with spaces or . @ + ' - _ between them"
 
 REFORMATTED_NUMBER = re.compile(r"\d([.,]\d+)?E\+\d+|\d+\.0")
 """Matches what a spreadsheet makes of a numeric id, such as 1.23457E+11 or 1001.0."""
+
+
+def folder_name(author: str) -> str:
+    """The name of an id's or group's folder, with _ for what a file system would refuse or hide.
+
+    >>> folder_name("Team #1"), folder_name("A/B?")
+    ('Team #1', 'A_B_')
+    """
+    return re.sub(r'[<>:"/\\|?*\x00-\x1f]|^\.|[. ]$', "_", author[:100])
 
 
 def read_roster(path: Path) -> list[tuple[str, Row]]:

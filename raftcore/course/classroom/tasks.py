@@ -5,6 +5,7 @@ grade of zero with the given reason, which is also the way to list the task's cr
 `suffixes` are those of the files that it reads.
 """
 
+from collections.abc import Iterable
 from pathlib import Path
 from typing import ClassVar, TypeAlias
 
@@ -15,6 +16,7 @@ from raftcore.course.classroom import homework
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import no_points
 from raftcore.course.grading.report import Grade
+from raftcore.course.project.project_files import decode_source
 from raftcore.course.submissions.exercise_grading import grade_exercise
 from raftcore.course.submissions.outcome import Outcome
 from raftcore.course.submissions.project_grading import grade_project_part
@@ -30,6 +32,15 @@ class Settings(Struct, frozen=True):
     replays: bool
 
 
+def is_teachers(file: Path, modules: Iterable[str | Path]) -> bool:
+    """Whether a submitted file is an unchanged copy of one of the teacher's modules."""
+    return any(
+        module.name == file.name
+        and decode_source(module.read_bytes()) == decode_source(file.read_bytes())
+        for module in map(Path, modules)
+    )
+
+
 class ExerciseTask(Struct, frozen=True):
     suffixes: ClassVar[tuple[str, ...]] = (".py", ".ipynb")
     name: str
@@ -43,7 +54,14 @@ class ExerciseTask(Struct, frozen=True):
 
     def grade(self, _student: str, files: tuple[Path, ...], settings: Settings) -> Outcome:
         exercise = EXERCISES[self.name]
-        return grade_exercise(files, exercise, settings.sandbox, replay=settings.replays)
+        teachers_files = [file for file in files if is_teachers(file, settings.modules)]
+        return grade_exercise(
+            files,
+            exercise,
+            settings.sandbox,
+            replay=settings.replays,
+            teachers_files=teachers_files,
+        )
 
 
 class PartTask(Struct, frozen=True):
@@ -62,7 +80,7 @@ class PartTask(Struct, frozen=True):
 
     def grade(self, _student: str, files: tuple[Path, ...], settings: Settings) -> Outcome:
         return grade_project_part(
-            files,
+            tuple(file for file in files if not is_teachers(file, settings.modules)),
             self.name,
             settings.seed,
             settings.sandbox,

@@ -5,8 +5,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from raftcore._support.hidden_files import is_hidden
+from raftcore.course.classroom.class_grading import NotGraded
 from raftcore.course.classroom.course_file import Assignment
-from raftcore.course.classroom.gradebook import Gradebook, has_no_usable_work
+from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook, has_no_usable_work
 from raftcore.course.classroom.homework import NO_DIGEST
 from raftcore.course.classroom.loose_files import DIFFERS
 from raftcore.course.classroom.tasks import ChallengeTask, Task
@@ -39,6 +40,12 @@ def _shared_findings(book: Gradebook, assignment: Assignment) -> Iterator[str]:
 
 def _findings(book: Gradebook, assignment: Assignment, author: str) -> Iterator[str]:
     """What the teacher should know about one submission."""
+    marks = [book.marks[assignment.name, author, task] for task in assignment.tasks]
+    # The collection's own notes already name the archives that could not be unpacked.
+    known_reason = " ".join(book.collected[assignment.name].submissions[author].unread)
+    for why in dict.fromkeys(mark.why for mark in marks if isinstance(mark, NotGraded)):
+        if why != known_reason:
+            yield f"{NOT_GRADED}. {why}"
     if book.is_empty(assignment, author):
         yield f"0 points, since the submission is empty.{_unused(book, assignment, author)}"
         return

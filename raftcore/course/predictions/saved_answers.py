@@ -8,12 +8,14 @@ import msgspec
 from msgspec import Struct
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.file_lock import locked
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import GivenAnswer
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.question import QUESTIONS
+from raftcore.course.student_seed import is_same_id
 from raftcore.trace.identity import run_digest
 from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import (
@@ -76,7 +78,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         the same cell asks again: a lab may have advanced the cluster's time since the first call.
         A named student has only one answer to a question, even if a release has changed its start.
         """
-        if self.student and self.student == prediction.student:
+        if self.student and is_same_id(self.student, prediction.student):
             return self.question == prediction.question.text
         if self.question != prediction.question.text or not self._has_scenario(prediction):
             return False
@@ -90,6 +92,12 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     def has_situation(self, prediction: Prediction) -> bool:
         """Whether this answer is about the same run and moment as `prediction`."""
         return self._has_scenario(prediction) and self.at_ms == prediction.at_ms
+
+    def is_for(self, student: str) -> bool:
+        """Whether this answer has the student's id, or is about the student's situation."""
+        if self.student:
+            return is_same_id(self.student, student)
+        return self.has_situation(Prediction(self.question, student=student))
 
     def why_outdated(self, prediction: Prediction) -> str:
         """How the question has changed since this answer; "" if it hasn't, or this is right."""
@@ -180,15 +188,19 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
     return tuple(answers)
 
 
+def is_meant_as_answers(file: Path) -> bool:
+    """Whether a file that `load_answers` refuses is ours. Other programs use its name too."""
+    with file.open("rb") as stream:
+        beginning = stream.read(100)
+    return FORMAT.encode() in beginning or (file.name == FILE_NAME and not beginning)
+
+
 def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> None:
     """Add the answer to the file, or replace the one to the same question.
 
     Raises what `load_answers` raises.
     """
     assert prediction.given is not None
-    other_answers = (
-        answer for answer in load_answers(path) if not answer.answers(prediction, cell)
-    )
     answer = SavedAnswer(
         question=prediction.question.text,
         given=prediction.given,
@@ -199,13 +211,12 @@ def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> Non
         digest="" if prediction.seed is None else run_digest(prediction.run.trace),
         was_right=prediction.is_right,
     )
-    text = msgspec.json.format(
-        msgspec.json.encode(
-            AnswerFile(format=FORMAT, version=VERSION, answers=(*other_answers, answer))
-        ),
-        indent=1,
-    )
-    save_atomically(check_path(path), lambda file: file.write_bytes(text))
+    checked_path = check_path(path)
+    with locked(checked_path):  # another kernel may be saving an answer too
+        others = (other for other in load_answers(path) if not other.answers(prediction, cell))
+        document = AnswerFile(format=FORMAT, version=VERSION, answers=(*others, answer))
+        text = msgspec.json.format(msgspec.json.encode(document), indent=1)
+        save_atomically(checked_path, lambda file: file.write_bytes(text))
 
 
 class JudgedAnswer(Struct, frozen=True, kw_only=True):
@@ -251,7 +262,7 @@ class Score(Struct, frozen=True):
 
 
 @public_function
-def score(path: str | Path = FILE_NAME, *, student: str | None = None) -> Score:
+def score(path: str | Path = FILE_NAME, *, student: str | int | None = None) -> Score:
     """Score the saved answers to predictions.
 
     Each run is repeated, so the results stored in the file earn nothing. The result also lists the
@@ -267,7 +278,9 @@ def score(path: str | Path = FILE_NAME, *, student: str | None = None) -> Score:
         OSError: The file can't be read.
     """
     answers = [
-        answer for answer in load_answers(path) if student is None or answer.student == student
+        answer
+        for answer in load_answers(path)
+        if student is None or is_same_id(answer.student, student)
     ]
     return Score(judge_answers(answers))
 

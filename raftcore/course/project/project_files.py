@@ -1,7 +1,8 @@
 """Finds a student's Raft among the submitted files, by names and text. Nothing is run."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from json import detect_encoding
 from os.path import commonpath
 from pathlib import Path
 
@@ -34,6 +35,12 @@ NO_RAFT = (
     f"{MAX_SOURCE_BYTES >> 20} MB."
 )
 
+_IMPORT = re.compile(
+    r"(?:\bfrom +(?P<dots>\.*+)(?P<base>[\w.]*+) +)?\b(?:import|__import__)\b *+"
+    r"(?P<names>\([^()]*+|[^;\n]*)"
+)
+"""Finds import statements, also in a file that is too long or too broken to be parsed."""
+
 _GO_MAIN = re.compile(rb"^func main\(", re.MULTILINE)
 
 
@@ -41,16 +48,20 @@ class SubmittedRaft(Struct, frozen=True):
     """The files that make up a student's Raft.
 
     Attributes:
-        main: The name of the file that defines the Raft.
+        file: The file that defines the Raft.
+        main: That file's name.
         sources: The contents of that file and of those that it needs, by path from its folder.
         counted: The path of the main file in the submission, for the teacher's report.
         ignored: The paths of other Rafts in the submission, which are not graded.
+        own_line_count: The number of lines in the sources that the starters lack.
     """
 
+    file: Path
     main: str
     sources: dict[str, bytes]
     counted: str
     ignored: tuple[str, ...]
+    own_line_count: int
 
 
 def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
@@ -85,14 +96,18 @@ def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
         for name, line_count in own_line_counts.items()
         if line_count and name not in [main.parent / file for file in sources]
     ]
-    return SubmittedRaft(main.name, sources, printable(main), tuple(ignored_files))
+    lines = set[bytes]().union(*map(_lines_of_text, sources.values()))
+    own_lines = lines - _lines(STARTERS / f"raft{main.suffix}") - _lines(GO_PROTOCOL)
+    return SubmittedRaft(
+        root / main, main.name, sources, printable(main), tuple(ignored_files), len(own_lines)
+    )
 
 
 def is_raft(file: Path) -> bool:
     """Whether a file's name or text suggests that it contains a Raft."""
     if file.suffix not in DEFINES_RAFT or not _is_source(file):
         return False
-    return file.stem.lower() == "raft" or bool(DEFINES_RAFT[file.suffix].search(file.read_bytes()))
+    return file.stem.lower() == "raft" or bool(DEFINES_RAFT[file.suffix].search(_read(file)))
 
 
 def read_sources(main: Path) -> dict[str, bytes]:
@@ -103,7 +118,12 @@ def read_sources(main: Path) -> dict[str, bytes]:
 def decode_source(source: bytes) -> str:
     """The text of a student's file, without a byte order mark and with Unix line ends."""
     # Replace invalid bytes, since an é in a comment may have another encoding.
-    return re.sub(r"\r\n?", "\n", source.decode("utf-8-sig", errors="replace"))
+    return re.sub(r"\r\n?", "\n", source.decode(detect_encoding(source), errors="replace"))
+
+
+def _read(file: Path) -> bytes:
+    """A source file's text in UTF-8."""
+    return decode_source(file.read_bytes()).encode()
 
 
 def is_starter(file: Path, name: str) -> bool:
@@ -112,8 +132,12 @@ def is_starter(file: Path, name: str) -> bool:
 
 
 def _lines(file: Path) -> set[bytes]:
-    """The distinct lines of a file that are not blank, with all white space removed."""
-    return {b"".join(line.split()) for line in file.read_bytes().splitlines()} - {b""}
+    return _lines_of_text(_read(file))
+
+
+def _lines_of_text(text: bytes) -> set[bytes]:
+    """The distinct lines that are not blank, with all white space removed."""
+    return {b"".join(line.split()) for line in text.splitlines()} - {b""}
 
 
 def _is_source(file: Path) -> bool:
@@ -121,28 +145,40 @@ def _is_source(file: Path) -> bool:
 
 
 def _python_files(main: Path) -> dict[str, bytes]:
-    """The file, and the modules and packages that its `import` lines name, recursively."""
+    """The file, and the modules that its import statements name, recursively."""
     source_files = [main]
-    siblings = sorted(main.parent.iterdir())
     for importer in source_files:  # the loop appends to this list
-        lines = (line for line in importer.read_bytes().splitlines() if b"import" in line)
-        words = set(re.findall(r"\w+", decode_source(b" ".join(lines)))) - {"raftcore"}
-        # Any word on an import line may name a file or a package in the main file's folder.
-        imported_files = [
-            file
-            for sibling in siblings
-            if sibling.stem in words
-            for file in (sorted(sibling.rglob("*.py")) if sibling.is_dir() else [sibling])
-            if file.suffix == ".py" and file not in source_files and _is_source(file)
-        ]
-        source_files += imported_files[: MAX_MODULES - len(source_files)]
-    return {file.relative_to(main.parent).as_posix(): file.read_bytes() for file in source_files}
+        files = dict.fromkeys(_imported_files(importer, main.parent))
+        new_files = [file for file in files if file not in source_files and _is_source(file)]
+        source_files += new_files[: MAX_MODULES - len(source_files)]
+    return {file.relative_to(main.parent).as_posix(): _read(file) for file in source_files}
+
+
+def _imported_files(importer: Path, root: Path) -> Iterator[Path]:
+    """The files below `root` that the imports of this file would run, if they exist."""
+    package = importer.relative_to(root).parts[:-1]
+    text = re.sub(r"#.*|\\\n", " ", _read(importer).decode())
+    for statement in _IMPORT.finditer(text):
+        level = len(statement["dots"] or "")
+        start = package[: len(package) + 1 - level] if level else ()
+        base = (*start, *re.findall(r"\w+", statement["base"] or ""))
+        names = re.findall(r"[\w.]+", re.sub(r"\bas +\w+", "", statement["names"]))
+        for name in ("", *names):
+            path = root
+            for part in (*base, *re.findall(r"\w+", name)):
+                if path == root and part == "raftcore":
+                    break
+                path /= part
+                yield path.with_suffix(".py")
+                if not path.is_dir() or path.is_symlink():
+                    break
+                yield path / "__init__.py"
 
 
 def _go_files(main: Path) -> dict[str, bytes]:
     """The file and the others of its package, with the starter's protocol.go if that is missing."""
     files = filter(_is_source, sorted(main.parent.glob("[!.]*.go")))
-    texts_by_name = {file.name: file.read_bytes() for file in (main, *files)}
+    texts_by_name = {file.name: _read(file) for file in (main, *files)}
     helper_names = (
         name
         for name, text in texts_by_name.items()

@@ -151,9 +151,7 @@ def _compile_cached(file: str, text: bytes) -> CodeType:
     try:
         return compile(text, file, "exec")
     except (SyntaxError, ValueError) as error:
-        # Null bytes suggest that the file was saved as UTF-16.
-        advice = "; save it as UTF-8" if b"\0" in text else ""
-        raise RuleError(f"{file} has a syntax error: {error}{advice}") from None
+        raise RuleError(f"{file} has a syntax error: {error}") from None
 
 
 def _refuse_file(*_arguments: object, **_options: object) -> NoReturn:

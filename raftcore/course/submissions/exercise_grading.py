@@ -1,5 +1,6 @@
 """Grades one student's exercise. The function runs in a sandbox, and this process judges it."""
 
+from collections.abc import Collection
 from contextlib import closing, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -8,7 +9,7 @@ from msgspec.structs import replace
 
 from raftcore.cluster.viewers import viewer
 from raftcore.course.grading.exercise import Exercise
-from raftcore.course.grading.grade import grade_solution, no_points
+from raftcore.course.grading.grade import OTHER_CALL, grade_solution, no_points
 from raftcore.course.grading.report import Report
 from raftcore.course.grading.solution import Ungradable
 from raftcore.course.submissions.definitions import Definition, NotFound, find_definition
@@ -29,28 +30,38 @@ READ_S = 30.0
 
 
 def grade_exercise(
-    files: tuple[Path, ...], exercise: Exercise, sandbox: Sandbox, *, replay: bool
+    files: tuple[Path, ...],
+    exercise: Exercise,
+    sandbox: Sandbox,
+    *,
+    replay: bool,
+    teachers_files: Collection[Path] = (),
 ) -> Outcome:
     """The points that `grade` gives the function in these files. Raises GraderError.
 
-    With `replay`, the outcome includes a page that plays the first mistake.
+    With `replay`, the outcome includes a page that plays the main mistake. The `teachers_files` are
+    those among `files` that are not the student's work, and can only be imported.
     """
     code_files = [file for file in files if file.suffix in (".py", ".ipynb")]
     if sum(file.stat().st_size for file in code_files) > MAX_BYTES:
         why = f"The notebooks and Python files are larger than {MAX_BYTES // 10**6} MB."
-        return Outcome(no_points(exercise, why))
-    read_in_time = limited(_read, READ_S, "Reading the submission")
+        return Outcome(no_points(exercise, why), unread=why)
+    cells = list[SourceCell]()
+    definition: Definition
+    outcome: Outcome
     try:
-        reading: tuple[list[SourceCell], Definition, Outcome] = read_in_time(code_files, exercise)
+        cells = limited(read_submission, READ_S, "Reading the submission")(code_files)
+        cells = [replace(cell, is_teachers=cell.file in teachers_files) for cell in cells]
+        definition, outcome = limited(_find, READ_S, "Finding the function")(cells, exercise)
     except NotFound as error:
         cell = error.broken_cell
         listings = {cell.place: cell.text.encode(errors="replace").decode()} if cell else {}
-        return Outcome(no_points(exercise, str(error)), sources=listings)
+        unread = " ".join(f"{cell.error}." for cell in cells if cell.is_unreadable)
+        return Outcome(no_points(exercise, str(error)), sources=listings, unread=unread)
     except RecursionError:
         return Outcome(no_points(exercise, "The code is nested too deeply."))
     except RuleError as error:
         raise GraderError(str(error)) from None
-    cells, definition, outcome = reading
     sandboxes = SandboxGroup(sandbox.limits.processor_s)
     with closing(Connection(sandbox, sandboxes)) as connection:
         try:
@@ -71,15 +82,12 @@ def grade_exercise(
         else:
             outcome = replace(outcome, grade=report.grade)
             if replay and report.points < report.max_points:
-                outcome = replace(outcome, replay=_replay_page(report, connection))
+                outcome = _with_replay(outcome, report, connection)
     return outcome.with_rivals_flagged() if definition.rivals else outcome
 
 
-def _read(
-    code_files: list[Path], exercise: Exercise
-) -> tuple[list[SourceCell], Definition, Outcome]:
-    """Return the cells, the definition, and an Outcome that describes it and has no points yet."""
-    cells = read_submission(code_files)
+def _find(cells: list[SourceCell], exercise: Exercise) -> tuple[Definition, Outcome]:
+    """Return the definition, and an Outcome that describes it and has no points yet."""
     definition = find_definition(cells, exercise)
     outcome = Outcome(
         no_points(exercise, ""),
@@ -88,20 +96,21 @@ def _read(
         remarks(definition, exercise),
         line_numbers=line_numbers(definition, exercise),
     )
-    return cells, definition, outcome
+    return definition, outcome
 
 
-def _replay_page(report: Report, connection: Connection) -> bytes:
-    """The replay as HTML.
+def _with_replay(outcome: Outcome, report: Report, connection: Connection) -> Outcome:
+    """Add a page that plays the mistake which the report describes.
 
-    It is empty if there is no counterexample, if the sandbox has stopped answering, or if the
+    There is none if no run has that mistake, if the sandbox has stopped answering, or if the
     widgets are not installed.
     """
     with TemporaryDirectory() as folder, suppress(ControlError, RuleError):
-        if report.counterexample is None:
-            return b""
+        if report.counterexample is None or OTHER_CALL in (note := report.notice()):
+            return outcome
         page = Path(folder, "replay.html")
-        # `report.to_html` would print notes for the student among the teacher's lines.
+        # `report.to_html` would print the note among the teacher's lines.
         viewer("html")(report.counterexample.cluster(), page)
-        return b"" if connection.broken else page.read_bytes()
-    return b""
+        if not connection.broken:
+            return replace(outcome, replay=page.read_bytes(), replay_note=note.strip())
+    return outcome

@@ -10,6 +10,7 @@ from raftcore._support.source_lines import code_of, is_user_module
 from raftcore.course import grading
 from raftcore.course.grading.grade import find_exercise, no_points
 from raftcore.course.submissions.definitions import NotFound, check_imports, find_definition
+from raftcore.course.submissions.last_graded import LastGraded, code_digest, remember
 from raftcore.course.submissions.source_text import SourceCell, parsed, read_submission
 from raftcore.vocabulary.public import public_function
 
@@ -29,12 +30,16 @@ def grade(**solution: Callable[..., Any]) -> grading.Report:
     """
     exercise = find_exercise(solution)
     report = grading.grade(**solution)
+    if not _is_graded_in_cell(exercise):
+        return report
+    digest = ""
     try:
         if report.points:  # otherwise the report has the more useful advice
             # Compiling the cells again would repeat their warnings.
-            call_unattended(_check_notebook, exercise, solution[exercise.rule])
+            digest = call_unattended(_check_notebook, exercise, solution[exercise.rule])
     except NotFound as error:
-        return grading.Report(no_points(exercise, str(error)), lambda: None)
+        report = grading.Report(no_points(exercise, str(error)), lambda: None)
+    remember(exercise, LastGraded(report.points, digest))
     return report
 
 
@@ -50,14 +55,19 @@ def _shell() -> Any:
     return get_ipython() if get_ipython else None
 
 
-def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) -> None:
-    """Raise NotFound if the teacher's grading would miss the function, or refuse its imports."""
+def _is_graded_in_cell(exercise: grading.Exercise) -> bool:
+    """Whether a notebook's cell is running that names the rule, or else Otter's question."""
+    names = exercise.rule, f"exercise_{exercise.number}"
+    return any(name in text for text in executed_cells()[-1:] for name in names)
+
+
+def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) -> str:
+    """Return the function's `code_digest`.
+
+    Raises NotFound if the teacher's grading would miss the function, or refuse its imports.
+    """
     shell = _shell()
     cell_texts = executed_cells()
-    # A cell that grades names the rule, or else Otter's question.
-    names = exercise.rule, f"exercise_{exercise.number}"
-    if not cell_texts or not any(name in cell_texts[-1] for name in names):
-        return
     code = code_of(function)
     # The function may come from a Python file rather than from a cell.
     cells = read_submission([Path(code.co_filename).absolute()] if code else [])
@@ -73,3 +83,4 @@ def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) ->
             name for name, module in sys.modules.copy().items() if is_user_module(module)
         ]
         check_imports(definition, [*user_modules, *(file.stem for file in Path().glob("*.py"))])
+    return code_digest(definition)

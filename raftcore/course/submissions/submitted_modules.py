@@ -30,6 +30,8 @@ class SubmittedModules(MetaPathFinder, Loader):
         importer: Path,
         execute: Callable[[SourceCell, ModuleType], None],
     ) -> None:
+        self.imported_files: list[Path] = []
+        """The files that have run so far."""
         self._execute = execute
         self._files: dict[str, SourceCell] = {}
         self._packages: set[str] = set()
@@ -88,6 +90,7 @@ class SubmittedModules(MetaPathFinder, Loader):
     def exec_module(self, module: ModuleType) -> None:
         """Run the module's file. A package may have none."""
         if cell := self._files.get(module.__name__):
+            self.imported_files.append(cell.file)
             self._execute(cell, module)
 
 

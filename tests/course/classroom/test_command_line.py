@@ -91,14 +91,18 @@ def test_a_class_goes_from_the_download_to_the_feedback_by_the_guide(course: Pat
         assert re.search(problem, listed)
         assert re.search(problem, first.stderr)
     totals = read_table(results / "totals.csv")
-    assert [student for student, row in totals.items() if not row["total"]] == ["1007", "1011"]
+    assert [student for student, row in totals.items() if not row["total"]] == [
+        "1007",
+        "1008",
+        "1011",
+    ]
 
     [override] = re.findall(r"```toml\n(\[\[overrides.*?)```", GUIDE, re.DOTALL)
     file.write_text(file.read_text() + override)
-    write_files(course / "submitted/rules", {"1007/a.py": RIGHT, "1011/a.py": ""})
+    write_files(course / "submitted/rules", {"1007/a.py": RIGHT, "1008/a.py": "", "1011/a.py": ""})
     second = follow("## Make corrections", "## Upload", course)
     assert second.returncode == 0, second.stderr
-    assert "7, of which 5 were already graded" in second.stdout
+    assert "7, of which 4 were already graded" in second.stdout
 
     with (results / "upload.csv").open(encoding="utf-8-sig") as table:
         header, *rows = csv.reader(table)

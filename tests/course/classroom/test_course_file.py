@@ -74,7 +74,6 @@ def test_moodles_participants_are_a_roster(tmp_path: Path, separator: str) -> No
         (f'roster = "C:\\Users\\a.csv"\n{ONE}'.encode(), "line 1.*with /"),
         (f"title = Raft\n{ONE}".encode(), "line 1.*title = Raft.*quotes"),
         (f'\ntitle = "Zoë"\n{ONE}'.encode("cp1252"), "line 2 .*UTF-8"),
-        (ONE.encode("utf-16"), "line 1 .*UTF-8"),
         (b"x = " + b"[" * 5000 + b"]" * 5000, "nested"),
         (b"seed = " + b"1" * 5000, "digits"),
     ],

@@ -80,13 +80,13 @@ def test_joint_work_counts_for_all_and_is_listed_unless_they_are_a_group(
 @pytest.mark.parametrize(
     "files",
     [
-        {"all/ada/a.py": RIGHT, "all/zoe/a.py": RIGHT},
-        dict.fromkeys(["all/ada.zip", "all/zoe.zip"], zipped({"a.py": ""})),
+        {"all/eve/a.py": RIGHT, "all/zoe/a.py": RIGHT},
+        dict.fromkeys(["all/eve.zip", "all/zoe.zip"], zipped({"a.py": ""})),
         {f"{section}/{name}.py": RIGHT for section in "AB" for name in ("ada", "zoe")},
-        {"download/lovelaceada_1_2_a.py": ""},
+        {f"{section}/lovelaceada_1_2_a.py": "" for section in "AB"},
         {"Rules_ada_attempt_2026-01-02-03-04-05_a.py": ""},
         {"assignment_7_export/submission_1/a.py": ""},
-        {f"renamed/{name}": text for name, text in EXPORT.items()},
+        {f"{section}/{name}": text for section in "AB" for name, text in EXPORT.items()},
         EXPORT | {"submission_3/a.py": ""},
         EXPORT | {"submission_metadata.yml": "["},
         EXPORT | {"submission_metadata.yml": "- " * 5000},

@@ -149,3 +149,23 @@ def test_a_part_keeps_its_seed_until_another_is_asked_for(output, monkeypatch, c
     assert [points(2, *part, "--seed", "2"), points(3), points(3, *part)] == ["2"] * 3
     assert points(3, *part, "--seed", "3") == "3"
     assert "ada from 2 to 3" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", seeds(2, weekly=20))
+def test_after_any_gradings_the_next_repeats_the_latest_seed_and_points(seed, monkeypatch):
+    real_sandbox()
+    monkeypatch.setattr("raftcore.course.classroom.tasks.grade_project_part", None)  # to undo it
+    random = Random(seed)
+    course = COURSE.replace(f'questions = ["{QUESTION}"]', 'project = ["elections"]')
+    Path("course.toml").write_text(f'seed = 5\nmodules = ["our_tasks.py"]\n{course}')
+    Path("our_tasks.py").write_text(POINTS_ARE_THE_SEED)
+
+    def points(*options: str) -> str:
+        assert main([*GRADE, *options]) == 0
+        return read_table(Path("grades-hw" if options else "grades", "totals.csv"))["ada"]["hw"]
+
+    for chosen_seed in random.sample("1234", 3):
+        assert points("--assignment", "hw", "--seed", chosen_seed) == chosen_seed
+        for options in random.sample([(), ("--assignment", "hw")], 2):
+            assert points(*options) == chosen_seed

@@ -1,7 +1,6 @@
 """The receipt of `hand_in` says what the grader gives for the ZIP file."""
 
 import json
-import os
 import re
 import shutil
 import time
@@ -87,7 +86,9 @@ def test_the_receipt_and_the_grade_of_the_zip_file_agree(receipt, subtests) -> N
                 assert f"{state}, {points} of " in text
             assert ("predictions.json: CAN'T BE READ" in text) == (answer_state == "damaged")
             assert (f"{RUN}: CAN'T BE READ" in text) == (run_state == "damaged")
-            promises[student] = sum(map(int, re.findall(r", (\d+) of \d+\.", text)))
+            points = sum(map(int, re.findall(r", (\d+) of \d+\.", text)))
+            # The teacher decides about damaged work.
+            promises[student] = "" if "CAN'T BE READ" in text else str(points)
         shutil.copy(f"{student}/week.zip", f"submitted/{student}.zip")
 
     students = ", ".join(f'{{ id = "{student}" }}' for student in promises)
@@ -95,9 +96,9 @@ def test_the_receipt_and_the_grade_of_the_zip_file_agree(receipt, subtests) -> N
         f'seed = 5821\nstudents = [{students}]\n[[assignments]]\nname = "week"\n'
         f'questions = ["{QUESTION}"]\nchallenges = ["{CHALLENGE}"]'
     )
-    assert main(["grade", "submitted", "--course", "course.toml", "--cores", "1"]) == 0
+    assert main(["grade", "submitted", "--course", "course.toml", "--cores", "1"]) == 1
     totals = read_table(Path("grades/totals.csv"))
-    assert {student: float(row["total"]) for student, row in totals.items()} == promises
+    assert {student: row["total"] for student, row in totals.items()} == promises
 
 
 def test_the_zip_file_has_the_work_and_the_receipt_without_a_top_folder(receipt) -> None:
@@ -119,14 +120,13 @@ def test_an_exercise_as_it_was_handed_out_is_unchanged(receipt, number: str) -> 
 @pytest.mark.parametrize(
     "cell, state",
     [
-        (SOLUTION, "saved 2 h ago"),
+        (SOLUTION, "graded, 0 of 20"),
         (SOLUTION.replace("> 1", ">"), "syntax error"),
         (SOLUTION.replace("request.term", "numpy.e") + "\nimport numpy", "needs numpy"),
     ],
 )
 def test_the_state_of_an_edited_exercise(receipt, cell: str, state: str) -> None:
-    saved_s = write_notebook(Path(NOTEBOOK), cell).stat().st_mtime - 9_000
-    os.utime(NOTEBOOK, (saved_s, saved_s))
+    write_notebook(Path(NOTEBOOK), cell)
     assert state in receipt(exercises=["01"])
 
 
@@ -140,8 +140,8 @@ def test_a_missing_or_damaged_notebook_is_named(receipt) -> None:
     "name, addition, state",
     [
         ("raft.py", "\n", "UNCHANGED"),
-        ("raft.py", "mine = 1", "found in raft.py"),
-        ("raft.go", "var mine = 1", "found in raft.go"),
+        ("raft.py", "mine = 1", "found, 1 line of your own in raft.py"),
+        ("raft.go", "var mine = 1", "of your own in raft.go"),
         ("raft.py", "def mine(:", "syntax error"),
     ],
 )

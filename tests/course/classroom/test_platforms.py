@@ -21,7 +21,7 @@ from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
 from raftcore.course import CHALLENGES, EXERCISES, QUESTIONS
 from raftcore.course.classroom.course_file import Assignment, Student
-from raftcore.course.classroom.pages import slug
+from raftcore.course.classroom.homework import slug
 from raftcore.course.classroom.uploads import collect
 from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.saved_answers import save_answer

@@ -126,7 +126,7 @@ def test_every_message_of_a_grade_is_limited() -> None:
 def test_different_reasons_for_no_points_are_counted_apart(book: Gradebook) -> None:
     told = {"ada": "Line 2 of a.py: typo", "=bob": "Line 7 of b.py: typo", "eve": "It is damaged."}
     for student, why in told.items():
-        book.marks["rules", student, TASK] = Outcome(TASK.no_points(why))
+        book.marks["rules", student, TASK] = Outcome(TASK.no_points(why), "a.py")
     counted = [(mistake.students, mistake.example) for mistake in book.mistakes()]
     assert counted == [(2, told["ada"]), (1, told["eve"])]
 
@@ -140,7 +140,7 @@ def test_mistakes_in_the_project_are_counted_once_by_their_cause() -> None:
     for student, cause in causes.items():
         grade = task.no_points(f"The run of {student}")
         criteria = tuple(replace(result, cause=cause) for result in grade.criteria)
-        book.marks["one", student, task] = Outcome(replace(grade, criteria=criteria))
+        book.marks["one", student, task] = Outcome(replace(grade, criteria=criteria), "raft.py")
     counted = [(mistake.cause, mistake.students) for mistake in book.mistakes()]
     assert counted == [("votes twice", 2), ("forgets", 1)]
 

@@ -81,7 +81,6 @@ def test_stray_quotes_lose_no_student_silently(seed: int) -> None:
         ("ID,Name,ID\n1,Ada,2\n", "line 2 .*two columns 'ID'"),
         ("ID,Name\n1,Ada\n2,Zoë\n".encode("cp1252"), "line 3 .*UTF-8"),
         ("ID,Name\r1,Ada\r2,Zoë\r".encode("mac-roman"), "line 3 .*UTF-8"),
-        ("ID,Name\n1,Ada\n".encode("utf-16"), "line 1 .*UTF-8"),
     ],
 )
 def test_a_mistake_is_named_with_its_line(roster: str | bytes, message: str) -> None:

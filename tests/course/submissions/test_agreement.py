@@ -64,7 +64,6 @@ REFUSED = {
     "import large": {"raft.py": "import large", "large.py": "#" * (2 << 20)},
     "1 MB": {"raft.py": RAFT + "#" * (1 << 20)},
     "neither": {"mine.py": "from raftcore.nodes import Node as N\nclass Mine(N): pass"},
-    "UTF-8": {"raft.py": RAFT.encode("utf-16")},
     "syntax error": {"raft.py": "def f(:"},
     "must define": {"raft.py": "x = 1"},
     "does not define": {"raft.py": RAFT.replace("def report", "def state")},

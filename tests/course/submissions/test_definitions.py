@@ -242,12 +242,10 @@ def test_a_submission_without_a_usable_function_says_why(
 @pytest.mark.parametrize(
     "name, contents, message",
     [
-        ("01.py", FUNCTION.encode("utf-16"), "01.py .*save it as UTF-8"),
-        ("01.ipynb", '{"cells": []}'.encode("utf-16"), "01.ipynb .*save it as UTF-8"),
         ("01.ipynb", b'{\n<<<<<<< HEAD\n"cells": []}', "01.ipynb .*line 2"),
         ("01.ipynb", b"", "01.ipynb is empty"),
     ],
-    ids=["Python in UTF-16", "notebook in UTF-16", "merge conflict", "empty"],
+    ids=["merge conflict", "empty"],
 )
 def test_an_unreadable_file_is_named_with_the_cause(
     name: str, contents: bytes, message: str, tmp_path: Path

@@ -16,6 +16,7 @@ import pytest
 from helpers.classes import QUESTION, answer, read_table, solve, write_files
 from helpers.mentions import Mentions
 from helpers.notebooks import write_notebook
+from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
 from helpers.seeds import seeds
 from helpers.votes import RIGHT, WRONG
@@ -25,6 +26,7 @@ from raftcore import Cluster, ControlError
 from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
 from raftcore.course import CHALLENGES, hand_in
+from raftcore.course.classroom.course_file import load_modules
 from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.saved_answers import save_answer
 from raftcore.course.student_seed import student_seed
@@ -316,3 +318,16 @@ def test_no_less_is_handed_in_than_was_last_graded(saved, graded, stops, tmp_pat
     else:
         hand_in("week", student="ada", exercises=["01"])
     assert Path("week.zip").exists() != stops
+
+
+@pytest.mark.slow
+def test_a_teachers_own_exercise_is_graded_and_its_module_is_not_packed(capsys) -> None:
+    guide = (ROOT / "docs/teach/exercises.md").read_text(encoding="utf-8")
+    module, solution, *_ = re.findall(r"```python\n(.*?)```", guide, re.DOTALL)
+    Path("our_tasks.py").write_text(module, encoding="utf-8")
+    load_modules((Path("our_tasks.py").absolute(),))
+    write_notebook(Path("11_is_quorum.ipynb"), solution)
+    hand_in("week", student="ada", exercises=["11"])
+
+    assert "graded, 20 of 20" in capsys.readouterr().out
+    assert members().keys() == {"11_is_quorum.ipynb", "receipt.txt"}

@@ -275,7 +275,7 @@ def has_no_usable_work(outcome: Outcome) -> bool:
 
 def _is_attempt(outcome: Outcome) -> bool:
     """Whether the student has worked on the task, even if the code has a syntax error."""
-    return bool(outcome.counted or outcome.sources)
+    return bool(outcome.counted or outcome.sources) and not outcome.is_untouched
 
 
 def _file_mentions(outcome: Outcome) -> str:

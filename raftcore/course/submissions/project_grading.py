@@ -18,7 +18,6 @@ from raftcore.course.project.project_files import (
     SubmittedRaft,
     decode_source,
     find_raft,
-    is_starter,
 )
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.project_build import server_command
@@ -53,8 +52,6 @@ def grade_project_part(
     raft = find_raft(files)
     if not raft:
         return Outcome(no_points(part, NO_RAFT, points))
-    if is_starter(raft.file, f"raft{raft.file.suffix}"):
-        return Outcome(no_points(part, f"{raft.counted} is the unchanged starter.", points))
     sandbox = sandbox.with_limits(processor_s=SERVER_S)
     sandboxes = SandboxGroup(SERVER_S)
     with tempfile.TemporaryDirectory(prefix="raft-lab-") as name:
@@ -118,5 +115,9 @@ def _with_files(outcome: Outcome, raft: SubmittedRaft) -> Outcome:
     counted = f"{outcome.counted}{raft.counted}{ignored_note}"
     copy_remarks = remarks(raft.sources)
     return replace(
-        outcome, counted=counted, sources=sources, remarks=copy_remarks + outcome.remarks
+        outcome,
+        counted=counted,
+        sources=sources,
+        remarks=copy_remarks + outcome.remarks,
+        is_untouched=not raft.own_line_count,
     )

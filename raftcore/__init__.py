@@ -42,6 +42,7 @@ from raftcore.vocabulary.errors import (
     ServerNotFound,
     UnknownOutcomeError,
     UnknownRulesError,
+    UnsentError,
 )
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -109,6 +110,7 @@ __all__ = [
     "Store",
     "UnknownOutcomeError",
     "UnknownRulesError",
+    "UnsentError",
     "by_hand",
     "diff",
 ]

@@ -31,7 +31,10 @@ With it, S1 is the first leader; in a split vote, S4 and S5 vote for different c
 Figure 8, S5 is elected.
 """
 
-NO_TIMEOUTS = replace(FIGURE_2, election_timeout_ms=(600_000.0, 600_000.0))
+TASK_CONFIG = replace(FIGURE_2, fast_backtracking=True)
+"""What most of the course's questions and challenges run on."""
+
+NO_TIMEOUTS = replace(TASK_CONFIG, election_timeout_ms=(600_000.0, 600_000.0))
 """Figure 2 with timeouts that outlast a challenge, so that only the user starts elections."""
 
 BY_HAND = Config(election_timeout_ms=(500_000, 900_000), heartbeat_ms=400_000)
@@ -98,7 +101,7 @@ def cluster_with_leader(
     return cluster
 
 
-def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGURE_2) -> Cluster:
+def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = TASK_CONFIG) -> Cluster:
     """A cluster of one of these sizes in which a leader has committed a few commands."""
     # a separate stream, independent of the caller's own Random(seed)
     random = Random(f"led cluster {seed}")

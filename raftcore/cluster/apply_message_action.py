@@ -7,10 +7,12 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from raftcore.cluster.world import SimWorld
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.server_names import plain_name
 
 
 def apply_drop_message(world: SimWorld, action: act.DropMessage) -> None:
@@ -42,6 +44,17 @@ def apply_delay_message(world: SimWorld, action: act.DelayMessage) -> None:
     flight = _find_unheld_message(world, action)
     world.emit_action(action)
     world.network.delay(flight, action.by_ms)
+
+
+def oldest_message(view: ClusterView, sender: Any, receiver: Any) -> int:
+    """The id of the oldest message on its way between these two. Raises ControlError."""
+    source = plain_name(sender)
+    target = plain_name(receiver)
+    flights = view.messages.values()
+    ids = [flight.id for flight in flights if (flight.source, flight.target) == (source, target)]
+    if not ids:
+        raise ControlError(f"no message from {source} to {target} is on its way; see view.messages")
+    return min(ids)
 
 
 def _find_unheld_message(world: SimWorld, action: act.MessageAction) -> MessageSent:

@@ -27,6 +27,7 @@ from raftcore.vocabulary.errors import (
     CommandFailedError,
     Refused,
     UnknownOutcomeError,
+    UnsentError,
 )
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.values import decode_value, encode_value
@@ -113,7 +114,7 @@ def short_command(command: Command) -> str:
 
 def _unknown_outcome(answer: Completed) -> UnknownOutcomeError:
     if answer.attempts == 0:
-        return UnknownOutcomeError(
+        return UnsentError(
             f"{answer.client} could not open a session in {answer.latency_ms:,.0f} ms, so it gave "
             f"up, and never sent {short_command(answer.command)}"
         )

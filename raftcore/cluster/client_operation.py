@@ -12,9 +12,9 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.statemachine.entry_fields import changes_column, command_columns
 from raftcore.trace.handle import require_same_run
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId
-from raftcore.vocabulary.commands import OUTCOMES, Call, Command, Get
+from raftcore.vocabulary.commands import Call, Command, Get
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.events import Applied, Called
+from raftcore.vocabulary.events import Applied, Called, outcome_of
 from raftcore.vocabulary.public import public_class
 
 
@@ -39,6 +39,9 @@ class ClientOperation:
 
     `index`, `read_index`, `took_effect` and `changes` come from the cluster's checks, since a
     client may never learn them. They raise ControlError with `checks=False` or `trace=False`.
+
+    As a condition, it is true if its outcome is "ok". It raises ControlError while it is not done,
+    and UnknownOutcomeError if its outcome is "unknown".
 
     It follows its cluster when a lab switches to another run. If that run does not have the
     command, as after Undo, `outcome` is "undone" and `result()` raises ControlError.
@@ -78,6 +81,16 @@ class ClientOperation:
             status += f": {short_repr(answer.value, show=str)}"
         return f"<{short_command(command)} by {self._client}: {status}>"
 
+    def __bool__(self) -> bool:
+        if not self.done():
+            raise ControlError(
+                f"{short_command(self._state.command)} has no outcome yet, so it is neither true "
+                "nor false; result() waits for it, and done() says whether it has ended"
+            )
+        if self.outcome == "unknown":
+            self.result()  # raises
+        return self.outcome == "ok"
+
     def done(self) -> bool:
         """Whether the client has an answer or has given up, or it was undone. No time passes."""
         return self._is_undone or self._state.answer is not None
@@ -86,7 +99,8 @@ class ClientOperation:
         """Run the cluster until the operation is done, and return what a client would return.
 
         Raises:
-            UnknownOutcomeError: The client gave up. A write may have taken effect, or may still.
+            UnknownOutcomeError: The client gave up. A write may have taken effect, or may still,
+                unless the error is an `UnsentError`.
             Refused: A command of your own refused.
             CommandFailedError: A command of your own raised another exception.
             CommandError: An append would have made the value too large.
@@ -123,13 +137,13 @@ class ClientOperation:
 
     @property
     def outcome(self) -> str:
-        """First "unsent" or "pending", and in the end "ok", "failed", "unknown" or "undone"."""
+        """At first "unsent" or "pending", then "ok", "failed", "unknown", "unsent" or "undone"."""
         if self._is_undone:
             return "undone"
         answer = self._state.answer
         if answer is None:
             return "unsent" if self.called_at_ms is None else "pending"
-        return OUTCOMES[answer.ok]
+        return outcome_of(answer)
 
     @property
     def open(self) -> bool:

@@ -31,10 +31,10 @@ from raftcore.user_code.rule_code import (
 )
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action, method_name
-from raftcore.vocabulary.commands import OUTCOMES, Cas, Command, Delete, ReadMode, Set
+from raftcore.vocabulary.commands import Cas, Command, Delete, ReadMode, Set
 from raftcore.vocabulary.config import changed_settings
 from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS
-from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.events import Completed, outcome_of
 from raftcore.vocabulary.scenario import Scenario
 
 INDENT = "    "
@@ -379,7 +379,7 @@ def _operation_assertions(operations: Mapping[int, Completed | None]) -> Iterato
             yield f"assert not {name}.done()"
             continue
         # The outcome comes first, since result() would wait for an answer that is late.
-        yield f"assert {name}.outcome == {OUTCOMES[answer.ok]!r}  # {_comment(answer.command)}"
+        yield f"assert {name}.outcome == {outcome_of(answer)!r}  # {_comment(answer.command)}"
         if answer.ok and not isinstance(answer.command, Set | Delete | Cas):
             result = result_of(answer)
             comparison = "is" if result is None or isinstance(result, bool) else "=="

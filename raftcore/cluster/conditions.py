@@ -3,7 +3,6 @@
 from collections.abc import Collection, Coroutine, Iterator, ValuesView
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.client_operation import ClientOperation
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER
 from raftcore.vocabulary.errors import ConfigError
 
@@ -25,9 +24,6 @@ def refuse_if_always_true(result: object) -> None:
         result.close()  # Otherwise Python would also warn that it was never awaited.
         kind = "a coroutine"
         advice = "define the condition without async"
-    elif isinstance(result, ClientOperation) and not result.done():
-        kind = "an operation"
-        advice = "ask whether it has ended, as in write.done()"
     elif isinstance(result, str) and result in (FOLLOWER, CANDIDATE):
         kind = "a role"
         advice = 'compare it, as in server.role == "leader"'

@@ -24,8 +24,8 @@ class ProgramState(Struct):
         sleep: The length and the line of its current sleep; None while it awaits `command`.
         longest_sleep_ms: The length of its longest sleep so far.
         ended_ms: When it returned or raised an exception. A stopped program has done neither.
-        raised: The name of that exception and its line, or None.
-        failure: That exception itself and a sentence about it, or None.
+        raised: The name of that exception and its line; ("False", "") for that result; or None.
+        failure: The exception, if any, and a sentence about the failure; or None.
         callers: If a helper function sent `command`, the lines that called it, innermost first.
     """
 
@@ -36,7 +36,7 @@ class ProgramState(Struct):
     longest_sleep_ms: float = 0.0
     ended_ms: float | None = None
     raised: tuple[str, str] | None = None
-    failure: tuple[BaseException, str] | None = None
+    failure: tuple[BaseException | None, str] | None = None
     callers: tuple[tuple[str, int], ...] = ()
 
     @property

@@ -101,7 +101,7 @@ def run_setup(cluster: Cluster, commands: Sequence[Command]) -> None:
     limit_ms = len(commands) * cluster.config.client_limit_ms
     with suppress(ConditionNotReached):
         run_until_view(cluster, lambda _: operations[-1].answer is not None, limit_ms, {Completed})
-    if cluster.violations:
+    if simulation_of(cluster).violations:
         return
     for operation in operations:
         subject = f"the setup command {format_command(operation.command)}"

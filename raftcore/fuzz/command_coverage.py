@@ -57,17 +57,17 @@ class CommandCoverage(Struct):
     def of(cls, trace: Trace, verbs: Iterable[str], clients: Collection[str] | None = None) -> Self:
         """The coverage of one run that has these custom commands.
 
-        If `clients` is given, only their commands count. Other clients only send the reads that
-        belong to injected faults.
+        If `clients` is given, only their commands count. Other clients only send probes, and the
+        reads that belong to injected faults.
         """
         coverage = cls(expected=set(verbs), runs=1, total_ms=trace.end_ms, longest_ms=trace.end_ms)
         for command in sent_commands(trace):
             verb = _verb(command)
-            coverage.latest_ms = command.invoked.at_ms
             if command.invoked.client == SETUP_CLIENT:
                 coverage.expected.discard(verb)
             elif clients is None or command.invoked.client in clients:
                 coverage.outcomes[verb, _outcome(command)] += 1
+                coverage.latest_ms = command.invoked.at_ms
         coverage.most_commands = coverage.outcomes.total()
         return coverage
 
@@ -96,8 +96,11 @@ class CommandCoverage(Struct):
         earlier_successes: Counter[tuple[str, str]] = Counter()
         expected_verbs: set[str] = set()
         successful_verbs: set[str] = set()
+        program_clients = {program.client for program in programs}
         for command in sent_commands(trace):
             client = command.invoked.client
+            if client not in program_clients:
+                continue
             outcome = _outcome(command)
             is_after_faults = command.answer is None or command.answer.at_ms >= healed_ms
             if outcome == SUCCEEDED and is_after_faults:

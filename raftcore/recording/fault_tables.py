@@ -30,7 +30,10 @@ def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]
         row = asdict(fault)
         row["fault"] = number
         row["to_ms"] = fault.to_ms if fault.to_ms < inf else None
-        row["servers"] = join_names({name for name in fault.names if not is_client_name(name)})
+        servers = {name for name in fault.names if not is_client_name(name)}
+        row["servers"] = join_names(servers)
+        if other_ends := fault.ends - servers:
+            row["detail"] = f"{fault.detail or ''} with {join_names(other_ends)}".lstrip()
         row["hit_leader"] = bool(fault.names & leaders[fault.began])
         row["outage_ms"] = outage_ms.get(number, 0.0)
         row["longest_commit_gap_ms"] = _longest_gap(commits.times_ms, fault, rows.now_ms)

@@ -2,10 +2,10 @@
 
 Equal programs have equal fingerprints in every process, wherever their code stands in a file or a
 notebook. A pickle would not do: it holds line numbers, random ids and the order of sets. Of a
-library, only names and the version count.
+library, only names and the version count. What a run reads or imports itself is not found here, but
+by repeating runs (result_table.py).
 """
 
-import os
 import sys
 from collections import ChainMap
 from collections.abc import Iterator
@@ -16,11 +16,11 @@ from types import CodeType, FunctionType, MethodType, ModuleType
 from typing import Any
 
 import cloudpickle
-from msgspec import Struct, StructMeta
+from cloudpickle.cloudpickle import _extract_code_globals
+from msgspec import Struct
 
-from raftcore._support.lazy_imports import imported_value, run_lazy_imports
+from raftcore._support.lazy_imports import imported_value, names_in, run_lazy_imports
 from raftcore._support.source_lines import is_own_module, is_user_code
-from raftcore.study.code_references import imported_names, source_files, variable_paths
 from raftcore.workers.named_objects import reduce_named
 from raftcore.workers.packing import CachedFunction, generator_name
 
@@ -128,29 +128,10 @@ def _parts(value: Any) -> list[object]:
     if isinstance(value, type | FunctionType | CachedFunction) and _is_in_library(value):
         return _library_name(value.__module__, value.__qualname__)
     if isinstance(value, FunctionType):
-        return _function_parts(value)
+        return [value.__code__, used_values(value), vars(value)]
     if isinstance(value, type):
-        return _class_parts(value)
+        return [value.__name__, type(value), value.__bases__, *_attributes(value)]
     return _instance_parts(value)
-
-
-def _function_parts(function: FunctionType) -> list[object]:
-    code = function.__code__
-    parts: list[object] = [code, used_values(function), vars(function)]
-    if is_user_code(code.co_filename):
-        package = function.__globals__.get("__package__") or ""
-        parts.append(source_files(imported_names(code, package)))
-    if not {"environ", "getenv"}.isdisjoint(code.co_names):
-        names = [name for name in code.co_consts if isinstance(name, str) and name.isidentifier()]
-        parts.append([os.environ.get(name) for name in names])
-    return parts
-
-
-def _class_parts(kind: type) -> list[object]:
-    parts = [kind.__name__, type(kind), kind.__bases__, *_attributes(kind)]
-    if isinstance(kind, StructMeta):  # a worker imports it
-        parts.append(source_files([kind.__module__]))
-    return parts
 
 
 def _instance_parts(value: Any) -> list[object]:
@@ -192,18 +173,14 @@ def _variables(function: FunctionType) -> dict[str, object]:
     if not is_user_code(code.co_filename):
         return variables
     run_lazy_imports(function)
-    for name, *attributes in variable_paths(code):
-        if name not in function.__globals__:
-            continue
-        path = name
+    for name in sorted(_extract_code_globals(code) & function.__globals__.keys()):
         value = function.__globals__[name]
         # After `settings.SIZE`, the rest of that module does not count.
-        for attribute in attributes:
-            if not is_own_module(value) or attribute not in vars(value):
-                break
-            path += f".{attribute}"
-            value = imported_value(vars(value)[attribute])
-        variables[path] = value
+        attributes = names_in(code) & vars(value).keys() if is_own_module(value) else ()
+        for attribute in sorted(attributes):
+            variables[f"{name}.{attribute}"] = vars(value)[attribute]
+        if not attributes:
+            variables[name] = value
     return variables
 
 

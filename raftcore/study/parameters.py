@@ -1,6 +1,6 @@
 """The parameters of a campaign: each point is a dictionary of keyword arguments for its runs."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum, StrEnum
 from itertools import product
 from math import isnan
@@ -118,6 +118,22 @@ def labels(point: Point) -> dict[str, Value]:
     return {name: _label(name, value) for name, value in point.items()}
 
 
+def sorted_ranges(points: Sequence[Point]) -> dict[str, list[Value]]:
+    """For each parameter whose values are ranges, its cells in the order of their numbers."""
+    cells_by_name = {}
+    for name in points[0]:
+        values = [point[name] for point in points if point[name] is not None]
+        if values and all(map(_is_range, values)):
+            cells_by_name[name] = list(
+                dict.fromkeys(_label(name, value) for value in sorted(values))
+            )
+    return cells_by_name
+
+
+def _is_range(value: object) -> bool:
+    return isinstance(value, tuple) and all(as_float(bound) is not None for bound in value)
+
+
 def _label(name: str, value: Any) -> Value:
     if isinstance(value, Named):
         return value.name
@@ -125,7 +141,7 @@ def _label(name: str, value: Any) -> Value:
         return plugin_of(value).title
     if name == "node" and value is None:
         return "built-in"
-    if isinstance(value, tuple) and all(as_float(bound) is not None for bound in value):
+    if _is_range(value):
         return "–".join(f"{as_float(bound):.15g}" for bound in value)
     # NaN is not equal to itself, so a resumed campaign would not recognise its rows.
     if isinstance(value, float) and isnan(value):

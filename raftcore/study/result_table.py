@@ -7,7 +7,8 @@ are kept in parts: each part is an Arrow table, and is written to a file of its 
 """
 
 import json
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from math import ceil
 from pathlib import Path
 from secrets import token_hex
 from typing import Any, Self
@@ -19,12 +20,13 @@ import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 from raftcore._support.interrupts import Uninterrupted
+from raftcore._support.reprs import short_repr
 from raftcore._support.stopwatch import Stopwatch
 from raftcore._version import __version__
 from raftcore.study.parameters import Value
 from raftcore.study.part_files import concat_tables, read_parquet, read_schema, write_parquet
 from raftcore.study.source_hashes import first_change
-from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row
+from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row, nan_as_none
 from raftcore.vocabulary.errors import ConfigError, FileError
 
 ROWS_PER_PART = 65_536
@@ -36,6 +38,12 @@ SOURCES = b"raftlab campaign"
 
 RELEASE = b"raftlab release"
 """The metadata key of the version that wrote a file. Files up to 0.5.0 don't have it."""
+
+DIGESTS = b"raftlab digests"
+"""The metadata key under which a file has the digest of its first run of each point."""
+
+SPREAD_REPEATS = 16
+"""How many stored runs a campaign repeats before it resumes, besides one or two of each point."""
 
 _POINT = "(point)"
 """A column that is only in memory: the number of the row's point among the parameters."""
@@ -139,13 +147,54 @@ class ResultTable:
     def _parameters(self) -> list[str]:
         return list(self._labels[0])
 
+    def require_same_rows(self, repeat: Callable[[Iterable[Job]], Iterable[Row]]) -> None:
+        """Repeat a few stored runs. Raises FileError if one of them now goes differently."""
+        samples = self._samples()
+        for row in repeat(samples) if samples else ():
+            cells, digest = samples[row.job]
+            difference = _difference(cells, row, self._measures or ())
+            if digest and digest != row.digest:
+                difference = difference or "its settings, actions or messages differ"
+            if difference:
+                raise FileError(
+                    f"{self._path} contains runs of another program. The run with "
+                    f"{self._key(row.job)} was repeated, and {difference}. Undo the change, as of "
+                    "a file or a library that the runs use, or give this campaign a new path. Runs "
+                    "that depend on more than their seed, such as the clock, can't be resumed"
+                )
+
+    def _samples(self) -> dict[Job, tuple[dict[str, Value], str]]:
+        """The stored cells and the digest, or "", of each run to repeat."""
+        places: dict[Job, tuple[pa.Table, int]] = {}
+        first_jobs: dict[tuple[int, bool], Job] = {}
+        for part in self._parts:
+            outcomes = zip(
+                _jobs_of(part), pc.is_valid(part[FAILURE]).to_pylist(), _lost(part), strict=True
+            )
+            for position, (job, has_failed, was_lost) in enumerate(outcomes):
+                if job.point != _OTHER_POINT and not was_lost:
+                    places[job] = part, position
+                    first_jobs.setdefault((job.point, has_failed), job)
+        spread_jobs = list(places)[:: -max(ceil(len(places) / SPREAD_REPEATS), 1)]
+        samples = {}
+        for job in [*first_jobs.values(), *spread_jobs]:
+            part, position = places[job]
+            digests = json.loads(part.schema.metadata.get(DIGESTS, b"{}"))
+            samples[job] = part.slice(position, 1).to_pylist()[0], digests.get(self._key(job), "")
+        return samples
+
+    def _key(self, job: Job) -> str:
+        """Names a job in every campaign that has it."""
+        settings = (f"{name}={value!r}" for name, value in sorted(self._labels[job.point].items()))
+        return ", ".join([f"seed {job.seed}", *settings])
+
     def missing_jobs(self, seeds: Collection[int]) -> tuple[Iterator[Job], int]:
         """The jobs that are not in the table yet, and their number.
 
         All points of a seed come before the next seed. Runs lost with their worker are repeated.
         """
         self._remove_lost(seeds)
-        finished_jobs = {Job(*job) for part in self._parts for job in _jobs_of(part)}
+        finished_jobs = {job for part in self._parts for job in _jobs_of(part)}
         points = range(len(self._labels))
         finished_count = sum(
             job.point != _OTHER_POINT and job.seed in seeds for job in finished_jobs
@@ -161,11 +210,9 @@ class ResultTable:
         """
         for number, file in enumerate(self._earlier_files):
             part = self._parts[number]
-            # A run that was lost has a failure, but no scenario that reproduces it.
-            is_lost = pc.and_(pc.is_valid(part[FAILURE]), pc.is_null(part[SCENARIO])).to_pylist()
             is_kept = [
-                not (was_lost and point != _OTHER_POINT and seed in seeds)
-                for was_lost, (point, seed) in zip(is_lost, _jobs_of(part), strict=True)
+                not (was_lost and job.point != _OTHER_POINT and job.seed in seeds)
+                for was_lost, job in zip(_lost(part), _jobs_of(part), strict=True)
             ]
             if not all(is_kept):
                 self._parts[number] = part.filter(is_kept)
@@ -243,7 +290,13 @@ class ResultTable:
         columns[FAILURE] = pa.array([row.failure for row in rows], pa.string())
         columns[SCENARIO] = pa.array([row.scenario for row in rows], pa.string())
         columns[_POINT] = pa.array([row.job.point for row in rows], pa.int64())
-        metadata = {SOURCES: json.dumps(self._sources), RELEASE: __version__}
+        first_rows = {row.job.point: row for row in reversed(rows) if row.failure is None}
+        digests = {self._key(row.job): row.digest for row in first_rows.values()}
+        metadata = {
+            SOURCES: json.dumps(self._sources),
+            RELEASE: __version__,
+            DIGESTS: json.dumps(digests),
+        }
         return pa.table(columns).replace_schema_metadata(metadata)
 
     def frame(self, seeds: Collection[int]) -> pd.DataFrame:
@@ -293,12 +346,35 @@ def _unify_types(folder: Path) -> pa.Schema:
                 .select(common_schema.names)
                 .cast(common_schema, safe=False)
             )
-            write_parquet(file, rows)
+            write_parquet(file, rows.replace_schema_metadata(schema.metadata))
     return common_schema
 
 
-def _jobs_of(part: pa.Table) -> Iterator[tuple[int, int]]:
-    return zip(part[_POINT].to_pylist(), part[SEED].to_pylist(), strict=True)
+def _jobs_of(part: pa.Table) -> Iterator[Job]:
+    return map(Job, part[_POINT].to_pylist(), part[SEED].to_pylist(), strict=True)
+
+
+def _lost(part: pa.Table) -> list[bool]:
+    """Whether each run was lost with its worker: it failed, and no scenario reproduces that."""
+    is_lost: list[bool] = pc.and_(
+        pc.is_valid(part[FAILURE]), pc.is_null(part[SCENARIO])
+    ).to_pylist()
+    return is_lost
+
+
+def _difference(cells: Mapping[str, Value], row: Row, measures: Iterable[str]) -> str:
+    """How a repeated run differs from its stored cells, or ""."""
+    # The text of a failure names files and cells, which may have moved.
+    if (cells[FAILURE] is None) != (row.failure is None):
+        return f"it now fails ({row.failure})" if row.failure else "it no longer fails"
+    for name in measures:
+        stored_value = nan_as_none(cells.get(name))
+        value = nan_as_none((row.measures or {}).get(name))
+        if type(stored_value) is float and type(value) is int:
+            value = float(value)  # as in a column that has both
+        if value != stored_value:
+            return f"its {name} is now {short_repr(value)} instead of {short_repr(stored_value)}"
+    return ""
 
 
 def _column(values: Iterable[Value]) -> pa.Array:

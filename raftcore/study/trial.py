@@ -6,11 +6,12 @@ A run that fails becomes a row with the scenario that reproduces it.
 import warnings
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
+from hashlib import sha256
 from math import isnan
 from traceback import walk_tb
 from typing import TypeAlias
 
-from msgspec import Struct
+from msgspec import Struct, msgpack
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
@@ -50,6 +51,7 @@ class Row(Struct, frozen=True):
         failure: The text of the exception or of the first violation, if there was one.
         scenario: The JSON of a scenario that reproduces the failure.
         warnings: The run's warnings, if it ran in a worker process.
+        digest: A hash of the run's scenario, length and totals, which the measures may not show.
     """
 
     job: Job
@@ -57,6 +59,7 @@ class Row(Struct, frozen=True):
     failure: str | None = None
     scenario: str | None = None
     warnings: tuple[RunWarning, ...] = ()
+    digest: str = ""
 
 
 class Trial(Struct, frozen=True):
@@ -100,7 +103,12 @@ class Trial(Struct, frozen=True):
             _merged_cells(results, (*OWN_COLUMNS, *point)),
             violation,
             _scenario(cluster) if violation else None,
+            digest=_digest(cluster),
         )
+
+
+def _digest(cluster: Cluster) -> str:
+    return sha256(msgpack.encode([cluster.scenario, cluster.now_ms, cluster.totals])).hexdigest()
 
 
 def _merged_cells(results: list[object], other_columns: Collection[str]) -> dict[str, Value]:
@@ -108,7 +116,7 @@ def _merged_cells(results: list[object], other_columns: Collection[str]) -> dict
     cells: dict[str, Value] = {}
     for result in results:
         for name, value in _check_measures(result, other_columns).items():
-            if name in cells and _nan_as_none(cells[name]) != _nan_as_none(value):
+            if name in cells and nan_as_none(cells[name]) != nan_as_none(value):
                 raise ConfigError(
                     f"two measures return different values for {name}, {short_repr(cells[name])} "
                     f"and {short_repr(value)}; give one of these columns another name"
@@ -117,7 +125,7 @@ def _merged_cells(results: list[object], other_columns: Collection[str]) -> dict
     return cells
 
 
-def _nan_as_none(value: Value) -> Value:
+def nan_as_none(value: Value) -> Value:
     """Both mean a missing value, but NaN does not even equal itself."""
     return None if isinstance(value, float) and isnan(value) else value
 
@@ -145,6 +153,8 @@ def _first_violation(cluster: Cluster) -> str | None:
         return next(map(str, cluster.violations), None)
     except ControlError:  # this cluster runs without checks
         return None
+    except RuleError as error:  # an invariant was never checked
+        return str(error)
 
 
 def _describe(error: Exception) -> str:

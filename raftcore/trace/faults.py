@@ -73,6 +73,7 @@ class Fault(Struct):
         began: The position in the trace at which it began.
         ended: The position at which it ended; infinite while it lasts.
         names: The servers and clients that it affects.
+        ends: The servers and clients in its parts; empty for a partition or an isolation.
         parts: The parts that it still affects. It ends when none is left.
         outsiders: For a partition or an isolation, the addresses that a new server can't reach.
     """
@@ -85,6 +86,7 @@ class Fault(Struct):
     to_ms: float = inf
     ended: float = inf
     names: set[Address] = set()
+    ends: set[Address] = set()
     parts: set[Part] = set()
     outsiders: set[Address] = set()
 
@@ -253,6 +255,7 @@ class FaultTracker:
         self._repair(part)
         fault = self._simultaneous_link_fault(kind, detail) or self._begin(kind, detail, setting)
         self._affect(fault, {part}, set())
+        fault.ends.update(part[1:])
 
     def _begin(self, kind: str, detail: str | None, setting: Any = None) -> Fault:
         fault = Fault(kind, detail, setting, self._at_ms, self._position)

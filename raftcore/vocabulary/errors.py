@@ -84,6 +84,10 @@ class UnknownOutcomeError(TimeoutError, ControlError):
     """
 
 
+class UnsentError(UnknownOutcomeError):
+    """A client gave up before it could send a command, so that will never take effect."""
+
+
 class NotSendableError(RaftLabError, TypeError):
     """An object that can't be pickled, copied or sent to another process."""
 

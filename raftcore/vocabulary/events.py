@@ -600,6 +600,13 @@ class Completed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     raised: bool = False
 
 
+def outcome_of(answer: Completed) -> str:
+    """How a command ended: "ok", "failed", "unknown", or "unsent" if the client never sent it."""
+    if answer.ok is None:
+        return "unknown" if answer.attempts else "unsent"
+    return "ok" if answer.ok else "failed"
+
+
 class ClientPrinted(Event, frozen=True, gc=False, tag=True):
     """A client program printed a line."""
 
@@ -608,7 +615,7 @@ class ClientPrinted(Event, frozen=True, gc=False, tag=True):
 
 
 class ProgramFailed(Event, frozen=True, gc=False, tag=True):
-    """A client program ended with a failed assert or another exception.
+    """A client program returned False, or ended with a failed assert or another exception.
 
     Attributes:
         name: The program's name.

@@ -12,7 +12,14 @@ from helpers.needs import needs_posix
 
 from raftcore import Cluster
 from raftcore.cluster.action_methods import ActionMethods
-from raftcore.vocabulary.actions import Action, SetDisk, StartWorkload, Submit, method_name
+from raftcore.vocabulary.actions import (
+    Action,
+    ReleaseMessage,
+    SetDisk,
+    StartWorkload,
+    Submit,
+    method_name,
+)
 
 
 def public_methods(kind: type) -> set[str]:
@@ -57,6 +64,8 @@ def test_the_method_of_an_action_takes_its_fields(kind: type[Action]) -> None:
     if kind is StartWorkload:  # the method takes functions, and the action has their names
         fields.remove("programs")
         fields.insert(0, "workload")
+    if kind is ReleaseMessage:  # the method can also find the message by its ends
+        fields.append("target")
     assert named[1:] == fields
 
 

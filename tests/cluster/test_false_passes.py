@@ -26,7 +26,6 @@ ALWAYS_TRUE = {
     "dict": (has_committed, "all("),
     "values": (lambda cluster: has_committed(cluster).values(), "all("),
     "coroutine": (has_leader, "async"),
-    "operation": (lambda cluster: cluster.submit("SET x 1"), "done()"),
     "role": (lambda cluster: cluster.servers["S1"].role, "=="),
 }
 

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 from helpers.needs import needs_posix
-from helpers.teachers_tasks import LOGS, NO_LEADER, REFUSALS, after_repair, before_repair
+from helpers.teachers_tasks import NO_LEADER, REFUSALS, after_repair, before_repair
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, Cluster, Config, ConfigError, Recording, Scenario, by_hand, diff
-from raftcore.course import EXERCISES, QUESTIONS, cluster_with_leader, score
+from raftcore import FIGURE_2, Cluster, ConfigError, Recording, Scenario, diff
+from raftcore.course import EXERCISES, QUESTIONS, score
 from raftcore.course.challenges import verify
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.saved_answers import load_answers
@@ -65,26 +65,10 @@ def test_new_files_repeat_a_run_that_goes_back_one_entry_at_a_time(tmp_path: Pat
     assert diff(Cluster.from_url(cluster.to_url("https://example.org")), run) is None
 
 
-@pytest.mark.parametrize(
-    "start",
-    [
-        lambda seed: Cluster(3, seed, FIGURE_2, fast_backtracking=False),
-        lambda seed: Cluster(3, seed, Config(fast_backtracking=False).replace(loss=0.1)),
-        lambda seed: cluster_with_leader(seed, fast_backtracking=False),
-        lambda _: by_hand(LOGS, fast_backtracking=False),
-        lambda seed: Cluster.from_scenario(
-            Scenario.from_json(Scenario(size=3, seed=seed, config=FIGURE_2).to_json())
-        ),
-    ],
-)
-def test_a_task_may_ask_for_one_entry_at_a_time(start):
-    assert not replace(NO_LEADER, start=start).start(1).config.fast_backtracking
-
-
-def test_an_exercise_keeps_its_runs_also_on_figure_2():
+def test_an_exercise_has_the_config_that_it_is_given():
     for exercise in EXERCISES.values():
         assert exercise.config.fast_backtracking
-        assert replace(exercise, config=FIGURE_2).config.fast_backtracking
+        assert not replace(exercise, config=FIGURE_2).config.fast_backtracking
 
 
 @needs_posix("live servers")

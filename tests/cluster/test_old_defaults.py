@@ -132,4 +132,4 @@ def test_a_new_setting_or_field_of_an_action_needs_new_versions():
     """An older release refuses fields that it does not know, and must be able to say why."""
     field_count = sum(len(msgspec.structs.fields(kind)) for kind in (Config, *ACTION_TYPES))
     versions = [scenario.VERSION, parquet_file.VERSION, saved_answers.VERSION, shared_run.VERSION]
-    assert (field_count, versions) == (119, [5, 12, 3, 3])
+    assert (field_count, versions) == (119, [6, 12, 3, 3])

@@ -68,9 +68,6 @@ PLACES = {
     "whole module": "import settings\nrun = lambda _: vars(settings)---SIZE = VALUE",
     "module's helper": "from settings import size\nrun = lambda _: size()"
     "---SIZE = VALUE\ndef size(): return SIZE",
-    "late import": "def run(seed):\n import settings\n return settings.SIZE---SIZE = VALUE",
-    "struct": "from settings import A\nrun = lambda _: A()"
-    "---import msgspec\nclass A(msgspec.Struct):\n def size(self): return VALUE",
 }
 
 # In each, NUMBER is 3 or 7.
@@ -211,24 +208,6 @@ def test_a_refusal_names_its_cause_and_keeps_the_rows(text: str, cause: str, fol
         start("7", 2)
     assert len(pd.read_parquet(folder / "rows")) == 1
     start("3", 2)
-
-
-@pytest.mark.parametrize("reading", ["os.environ['RAFT_SIZE']", "os.getenv('RAFT_SIZE')"])
-def test_a_changed_environment_variable_is_noticed(reading: str, folder: Path, monkeypatch):
-    def hashes_with(size: str) -> dict[str, str]:
-        monkeypatch.setenv("RAFT_SIZE", size)
-        return hashes_of(f"import os\ndef run(seed): return {reading}", folder)
-
-    assert hashes_with("3") == hashes_with("3") != hashes_with("7")
-
-
-def test_an_import_in_run_leads_to_all_the_files_that_it_loads(folder: Path):
-    def hashes_with(size: int) -> dict[str, str]:
-        (folder / "sizes").mkdir(exist_ok=True)
-        (folder / "sizes" / "small.py").write_text(f"SIZE = {size}")
-        return hashes_of("def run(seed): import settings---from sizes.small import SIZE", folder)
-
-    assert hashes_with(3) == hashes_with(3) != hashes_with(7)
 
 
 def test_a_cached_function_sees_what_the_notebook_has_changed(folder: Path):

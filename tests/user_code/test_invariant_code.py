@@ -1,4 +1,4 @@
-"""An invariant that can't fail is refused, and every other one is accepted."""
+"""An invariant that lacks its check does not pass, and every other one is judged."""
 
 import math
 from functools import partial, wraps
@@ -11,7 +11,7 @@ from helpers.mentions import Mentions
 
 from raftcore import Cluster
 from raftcore.fuzz import hunt
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.errors import ConfigError, RuleError
 
 HELPERS = """
 LIMITS = {"ada": 0}
@@ -39,18 +39,13 @@ CANNOT_FAIL = [
     "all(value >= 0 for value in store.values())",
     "math.isclose(store['ada'], 0)",
     "is_solvent(store)",
+    "import numpy\nnumpy.isclose(store['ada'], 0)",
+    "if 'bo' in store: return\nis_solvent(store)",
     "if store['ada'] < 0: print('debt')",
     "if store['ada'] >= 0: return True",
     "if 'ada' not in store: return True\nis_solvent(store)",
     "return forgets_return(store)",
     "return (value >= 0 for value in store.values())",
-]
-
-FLAWS_IN_OWN_CODE = [
-    "return True",
-    "if 'bo' in store: return store['bo'] >= 0\nstore['ada'] >= 0",
-    "assert 'ada' in store\nstore['ada'] >= 0",
-    "if (store['ada'] >= 0, 'debt'): return True\nreturn False",
 ]
 
 CAN_FAIL = [
@@ -99,30 +94,28 @@ def passes(invariant: Any, balance: int) -> bool:
 def test_an_invariant_that_cannot_fail_never_passes(form: str, body: str) -> None:
     try:
         assert not passes(invariant_of(form, body), balance=-5)
-    except ConfigError as error:
+    except RuleError as error:
         message = str(error)
     else:
         return
     assert message == Mentions("no_debt … return")
 
 
-@pytest.mark.parametrize("form", ["function", "method", "callable", "partial"])
-@pytest.mark.parametrize("body", FLAWS_IN_OWN_CODE)
-def test_a_condition_without_effect_is_refused(form: str, body: str) -> None:
-    with pytest.raises(ConfigError, match=r"no_debt .*return"):
-        Cluster(invariants={"no_debt": invariant_of(form, body)})
-
-
-def test_an_assert_with_its_message_in_parentheses_is_refused() -> None:
-    with pytest.warns(SyntaxWarning):
-        invariant = invariant_of("function", "assert (store['ada'] >= 0, 'debt')")
-    with pytest.raises(ConfigError, match="always true"):
-        Cluster(invariants=[invariant])
+@pytest.mark.parametrize("early_result", ["", "True"])
+def test_a_helper_may_assert_only_once_the_store_is_set_up(early_result: str) -> None:
+    body = f"if 'ada' not in store: return {early_result}\nprint('checked')\nrequire_solvent(store)"
+    cluster = Cluster(size=1, invariants=[invariant_of("function", body)])
+    cluster.client().set("bo", 1)
+    cluster.client().set("ada", 1)
+    assert not cluster.violations
+    assert list(cluster.recording.events["kind"]).count("Printed") == 1
+    cluster.client().set("ada", -1)
+    assert cluster.violations
 
 
 def test_a_hunt_refuses_such_an_invariant_too() -> None:
     invariant = invariant_of("function", "store['ada'] >= 0")
-    with pytest.raises(ConfigError, match="return"):
+    with pytest.raises(RuleError, match="return"):
         hunt(invariants=[invariant], requests=["SET ada -5"], seeds=1, cores=1)
 
 
@@ -140,7 +133,8 @@ def test_a_decorator_does_not_hide_a_missing_return() -> None:
     def decorated(store: Any) -> Any:
         return forgetful(store)
 
-    assert not passes(decorated, balance=-5)
+    with pytest.raises(RuleError, match="return"):
+        passes(decorated, balance=-5)
 
 
 def test_a_helper_may_be_defined_after_the_cluster() -> None:

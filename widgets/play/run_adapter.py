@@ -301,7 +301,9 @@ class ClusterAdapter(RunAdapter):
 
     def invariant_results(self) -> InvariantResults | None:
         try:
-            return InvariantResults(self._cluster.violations, self._cluster.situations)
+            return InvariantResults(
+                simulation_of(self._cluster).violations, self._cluster.situations
+            )
         except ControlError:  # it was created with checks=False
             return None
 

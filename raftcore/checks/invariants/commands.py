@@ -15,7 +15,7 @@ from raftcore.statemachine.sentence_text import describe_entry
 from raftcore.vocabulary import events as ev
 
 CLIENT_PROGRAMS = "Client Programs"
-"""The property that no client program fails an assert or raises an exception."""
+"""The property that no client program returns False, fails an assert or raises an exception."""
 
 
 class DeterministicCommands(Invariant):

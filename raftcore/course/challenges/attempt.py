@@ -26,7 +26,7 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Action, SetLink
 from raftcore.vocabulary.events import Acted, Event, MessageDelivered
 from raftcore.vocabulary.migrations.scenarios import without_any_pins
-from raftcore.vocabulary.migrations.tasks import as_saved
+from raftcore.vocabulary.migrations.tasks import situation_as_saved
 from raftcore.vocabulary.scenario import Scenario, gesture_numbers
 
 
@@ -239,9 +239,18 @@ def is_other_direction(first: Action, second: Action) -> bool:
     )
 
 
+def start_of(start: Start, scenario: Scenario) -> Start:
+    """The start, or the one that an earlier release made if this scenario began with that."""
+    return situation_as_saved(
+        start,
+        lambda: Start(start.challenge, start.challenge.start(start.scenario.seed)),
+        lambda candidate: not why_other_start(candidate, scenario),
+    )
+
+
 def why_other_start(start: Start, scenario: Scenario) -> str:
     """Why a run with this scenario did not begin as the challenge does; "" if it did."""
-    expected_scenario = without_any_pins(as_saved(start.scenario, scenario))
+    expected_scenario = without_any_pins(start.scenario)
     scenario = without_any_pins(scenario)
     for field in ("size", "seed", "config", "rules", "logs", "term", "application"):
         if getattr(expected_scenario, field) != getattr(scenario, field):

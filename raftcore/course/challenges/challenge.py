@@ -8,7 +8,6 @@ A judge must not reread earlier events, or each event would take longer than the
 """
 
 from collections.abc import Callable, Generator, Mapping
-from functools import partial
 from typing import TypeAlias, get_args
 
 from msgspec import Struct
@@ -46,7 +45,6 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.migrations.scenarios import without_pins
-from raftcore.vocabulary.migrations.tasks import start_task
 from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_list
@@ -125,7 +123,6 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
                 f"start={short_repr(self.start)} must be a function that takes a seed and returns "
                 "a new cluster, such as lambda seed: Cluster(size=5, seed=seed)"
             )
-        force_setattr(self, "start", partial(start_task, self.start))
         if not isinstance(self.goal, str):
             raise ConfigError(
                 f"goal={short_repr(self.goal)} must be the task in words; pass the function that "

@@ -9,7 +9,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import leader_status
-from raftcore.staging import cluster_with_leader
+from raftcore.staging import TASK_CONFIG, cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
     Crash,
@@ -22,7 +22,7 @@ from raftcore.vocabulary.actions import (
     TimeOut,
 )
 from raftcore.vocabulary.basic_types import LEADER, ServerId
-from raftcore.vocabulary.config import FIGURE_2, PRODUCTION
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.events import RoleChanged, VoteGranted
 from raftcore.vocabulary.quorum import is_quorum
 
@@ -96,7 +96,7 @@ def judge_split_votes(start: ClusterView) -> Judge:
 
 
 def start_split_votes(seed: int) -> Cluster:
-    cluster = cluster_with_leader(seed, config=FIGURE_2)
+    cluster = cluster_with_leader(seed, config=TASK_CONFIG)
     leader, *_ = in_ring_order(cluster.view)
     cluster.crash(leader)
     cluster.run_for(140)
@@ -180,7 +180,7 @@ ELECTIONS = (
     ChallengeSpec(
         name="Two leaders",
         goal="Get two servers to lead at the same time.",
-        start=lambda seed: cluster_with_leader(seed, config=FIGURE_2),
+        start=lambda seed: cluster_with_leader(seed, config=TASK_CONFIG),
         allowed=(Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=4,
         par=1,

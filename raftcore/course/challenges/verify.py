@@ -7,12 +7,12 @@ from msgspec.structs import replace
 
 from raftcore.cluster.cluster import Cluster, replay_to, simulation_of
 from raftcore.cluster.cluster_checks import CheckLevel
-from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, why_other_start
+from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, start_of, why_other_start
 from raftcore.course.challenges.catalogue import find_challenge
 from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
 from raftcore.trace.identity import run_digest
 from raftcore.trace.run import Run, require_run
-from raftcore.user_code.application import EVERY_SERVER
+from raftcore.vocabulary.basic_types import EVERY_SERVER
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scenario import Scenario
@@ -49,7 +49,7 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
             over=True,
         )
     start_cluster = spec.start(scenario.seed)
-    start = Start(spec, start_cluster)
+    start = start_of(Start(spec, start_cluster), scenario)
     if why := why_other_start(start, scenario):
         return Judgement(why, over=True, differs=True)
     end_ms, forbidden_position = _end_of_replay(run, start)
@@ -73,7 +73,8 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
 def continued_run(run: Run, challenge: ChallengeSpec) -> Cluster:
     """A cluster that has repeated the part of an attempt that can count. Raises RaftLabError."""
     start_cluster = challenge.start(run.scenario.seed)
-    end_ms, forbidden_position = _end_of_replay(run, Start(challenge, start_cluster))
+    start = start_of(Start(challenge, start_cluster), run.scenario)
+    end_ms, forbidden_position = _end_of_replay(run, start)
     scenario = run.scenario.until(end_ms, forbidden_position)
     cluster = _begin_replay(scenario, start_cluster, checks=start_cluster.checks)
     replay_to(cluster, end_ms)

@@ -13,7 +13,6 @@ from raftcore.course.student_seed import student_seed
 from raftcore.trace.view import ClusterView
 from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError, RuleError
-from raftcore.vocabulary.migrations.tasks import start_task, task_code
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
 
@@ -88,7 +87,7 @@ class Prediction:
         if cluster is None:
             # Scenario validates the seed, and raises ConfigError.
             self.seed = Scenario(size=1, seed=1 if seed is None else seed).seed
-            cluster = start_task(self.question.start, self.seed)
+            cluster = self.question.start(self.seed)
         self.cluster = cluster
         self.scenario = cluster.scenario
         self.at_ms = cluster.now_ms
@@ -97,10 +96,9 @@ class Prediction:
         try:
             prepare_in_time = limited(prepare, ANSWER_LIMIT_S, "the question")
             answer_in_time = limited(self.question.answer, ANSWER_LIMIT_S, "the question")
-            with task_code():
-                notes = prepare_in_time(self.run, self.question.answer) if self.seed is None else []
-                start_ms = self.run.now_ms
-                self.answer = answer_in_time(self.run)
+            notes = prepare_in_time(self.run, self.question.answer) if self.seed is None else []
+            start_ms = self.run.now_ms
+            self.answer = answer_in_time(self.run)
         except UnsuitableRun:
             raise
         except (ConditionNotReached, ConfigError, ControlError, RuleError) as error:

@@ -27,7 +27,7 @@ from raftcore.vocabulary.errors import (
 )
 from raftcore.vocabulary.file_sizes import check_file_size
 from raftcore.vocabulary.migrations.scenarios import migrate_answered_scenario, without_any_pins
-from raftcore.vocabulary.migrations.tasks import as_saved
+from raftcore.vocabulary.migrations.tasks import as_saved, situation_as_saved
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scenario import Scenario, ScenarioHolder, check_scenario
@@ -80,24 +80,37 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         """
         if self.student and is_same_id(self.student, prediction.student):
             return self.question == prediction.question.text
-        if self.question != prediction.question.text or not self._has_scenario(prediction):
+        scenario = as_saved(prediction.scenario, self.scenario)
+        if self.question != prediction.question.text or not self._has_scenario(scenario):
             return False
         is_same_cell = cell != "" and self.cell == cell
         return self.at_ms == prediction.at_ms or is_same_cell
 
-    def _has_scenario(self, prediction: Prediction) -> bool:
-        scenario = as_saved(prediction.scenario, self.scenario)
+    def _has_scenario(self, scenario: Scenario) -> bool:
         return without_any_pins(self.scenario) == without_any_pins(scenario)
 
     def has_situation(self, prediction: Prediction) -> bool:
         """Whether this answer is about the same run and moment as `prediction`."""
-        return self._has_scenario(prediction) and self.at_ms == prediction.at_ms
+        return self._has_scenario(prediction.scenario) and self.at_ms == prediction.at_ms
+
+    def as_asked(self, prediction: Prediction) -> Prediction:
+        """The prediction, or the one that an earlier release made of it for this answer."""
+
+        def ask() -> Prediction:
+            if prediction.student:
+                return Prediction(self.question, student=prediction.student)
+            return Prediction(self.question, prediction.cluster)
+
+        def fits(candidate: Prediction) -> bool:
+            return self.has_situation(candidate) and not self.why_outdated(candidate)
+
+        return situation_as_saved(prediction, ask, fits)
 
     def is_for(self, student: str) -> bool:
         """Whether this answer has the student's id, or is about the student's situation."""
         if self.student:
             return is_same_id(self.student, student)
-        return self.has_situation(Prediction(self.question, student=student))
+        return self.has_situation(self.as_asked(Prediction(self.question, student=student)))
 
     def why_outdated(self, prediction: Prediction) -> str:
         """How the question has changed since this answer; "" if it hasn't, or this is right."""
@@ -125,7 +138,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         Raises RaftLabError, for example if the run used rules that can't be imported.
         """
         if self.student:
-            prediction = Prediction(self.question, student=self.student)
+            prediction = self.as_asked(Prediction(self.question, student=self.student))
             if not self.has_situation(prediction):
                 raise ControlError(
                     f"the saved answer is for a different situation than {self.student} gets now; "
@@ -133,7 +146,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
                 )
         else:
             repeat = limited(self._repeat_run, REPEAT_LIMIT_S, "the run up to the question")
-            prediction = Prediction(self.question, repeat())
+            prediction = self.as_asked(Prediction(self.question, repeat()))
         self.commit_to(prediction)
         return prediction
 

@@ -31,6 +31,7 @@ from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.cluster.scripting import run_until_view
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.explain.eligible_leaders import eligible_leaders, guarantees_leader
+from raftcore.fuzz.application import has_application
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.identity import is_behaviour
 from raftcore.trace.view import ClusterView, idle_clients
@@ -56,6 +57,9 @@ OTHER_PROBES: tuple[Command, ...] = (
     Get(PROBE_KEY, ReadMode.LOG),
     Get(PROBE_KEY, ReadMode.STALE),
 )
+
+NEUTRAL_WRITE = Cas(PROBE_KEY, "yes", "yes")
+"""The only write among the probes of an application, which may not expect a change of its store."""
 
 FIRST_PROBE_CLIENT = 9
 """C9 is the first probe client. C1 to C8 belong to the workload."""
@@ -102,12 +106,15 @@ def check_clients_answered(
     to. A missing answer is a failure only if there was such a reason for as long as an answer may
     take. It is not a failure while the servers are still working off a backlog of entries.
     """
+    other_probes = OTHER_PROBES
+    if has_application(cluster.scenario):
+        other_probes = (NEUTRAL_WRITE, *(probe for probe in OTHER_PROBES if type(probe) is Get))
     if not cluster.config.has_extensions:  # Figure 2 has no no-op, so a read may wait for a write
-        return _check_probes(cluster, OTHER_PROBES + READ_PROBES, reason_to_answer)
+        return _check_probes(cluster, other_probes + READ_PROBES, reason_to_answer)
     reads = _check_probes(cluster, READ_PROBES, reason_to_answer)
     if not reads.checked or reads.not_live is not None:
         return reads
-    return _check_probes(cluster, OTHER_PROBES, reason_to_answer)
+    return _check_probes(cluster, other_probes, reason_to_answer)
 
 
 def _check_probes(
@@ -189,9 +196,8 @@ def _submit_and_lose_reply(
         return type(event) is MessageDropped and event.target == client
 
     cluster.set_link(leader, client, up=False)
-    operation = simulation_of(cluster).submit(
-        Set(PROBE_KEY, "again"), client=client, through=leader
-    )
+    write = NEUTRAL_WRITE if has_application(cluster.scenario) else Set(PROBE_KEY, "again")
+    operation = simulation_of(cluster).submit(write, client=client, through=leader)
     with suppress(ConditionNotReached):
         run_until_view(cluster, is_lost, convergence_limit_ms(cluster.config), {MessageDropped})
     cluster.set_link(leader, client, up=True)

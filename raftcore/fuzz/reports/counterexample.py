@@ -179,7 +179,9 @@ class Counterexample(Struct, frozen=True):
         with cluster:
             story = [*self._step_lines(steps_of(cluster.trace)), describe_store(cluster.view)]
             replayed_violations = [
-                violation for violation in cluster.violations if violation.property == name
+                violation
+                for violation in simulation_of(cluster).violations
+                if violation.property == name
             ]
             is_repeated = any(
                 self._is_same(violation, cluster) for violation in replayed_violations

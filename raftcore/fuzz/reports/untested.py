@@ -18,8 +18,9 @@ def untested_properties(
     for name in invariants:
         if wanted in (None, name) and not statistics.properties[name]:
             yield (
-                f"the invariant {name} was never checked: it reads a key that is missing, or the "
-                "store never changed. Check the spelling of its keys, and the hunt's setup"
+                f"the invariant {name} was never checked: it reads a key that is missing, it lacks "
+                "its `return`, or the store never changed. Check the spelling of its keys, and the "
+                "hunt's setup"
             )
     if wanted is None or wanted in invariants or wanted in statistics.observed_rules:
         return

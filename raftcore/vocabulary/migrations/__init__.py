@@ -1,7 +1,7 @@
 """All that the lab knows about the files of earlier releases, so that they open whole.
 
 A loader checks the format, decodes today's structs, and passes them here with the file's version.
-The simulation knows nothing of versions: a migration sets the settings that repeat the saved run.
+A migration sets the settings that repeat the saved run. Only tasks.py changes how code runs.
 
 | release | recording | scenario file | answers | link |
 | ------- | --------- | ------------- | ------- | ---- |
@@ -11,6 +11,7 @@ The simulation knows nothing of versions: a migration sets the settings that rep
 | 1.x     | 10        | 3             | 1       | 1    |
 | 2.0 dev | 11        | 4             | 2       | 2    |
 | 2.0.0   | 12        | 5             | 3       | 3    |
+| 2.1.0   | 12        | 6             | 3       | 3    |
 
 Earlier files don't list `fast_backtracking`. Its default is what all their runs did.
 

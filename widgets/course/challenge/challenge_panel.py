@@ -2,7 +2,7 @@
 
 from typing import TYPE_CHECKING, Literal
 
-from raftcore.course.challenges.attempt import Attempt, Judgement
+from raftcore.course.challenges.attempt import Attempt, Judgement, start_of
 from raftcore.course.challenges.challenge import MAX_POINTS, MIN_POINTS, ChallengeSpec, Start
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.wording import counted
@@ -93,7 +93,8 @@ class ChallengePanel(View):
             number: attempt for number, attempt in self._attempts.items() if number in runs
         }
         if frame.run not in self._attempts:
-            self._attempts[frame.run] = Attempt(self._start, runs[frame.run])
+            run = runs[frame.run]
+            self._attempts[frame.run] = Attempt(start_of(self._start, run.scenario), run)
         return self._attempts[frame.run].judgement_at(frame.position)
 
     def _handle(self, command: UiCommand) -> None:

@@ -196,7 +196,9 @@ def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[P
         return prediction, ""
     try:
         # If the saved answer was given for another run or moment, show that situation again.
-        if (saved_answer.at_ms, saved_answer.scenario) != (prediction.at_ms, prediction.scenario):
+        situation = prediction.at_ms, prediction.scenario
+        is_same = (saved_answer.at_ms, saved_answer.scenario) == situation
+        if not is_same or saved_answer.why_outdated(prediction):
             return saved_answer.restore(), ""
         saved_answer.commit_to(prediction)
     except (RaftLabError, OSError) as error:

@@ -34,8 +34,9 @@ from raftcore.course.predictions.situations import (
     pre_vote_text,
     require,
 )
+from raftcore.staging import TASK_CONFIG
 from raftcore.vocabulary.basic_types import Role, ServerId
-from raftcore.vocabulary.config import FIGURE_2, Config
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.events import MessageDropped, RoleChanged
 from raftcore.vocabulary.scenario import SMALL_CLUSTER
@@ -103,7 +104,7 @@ def _delay_text(timeout_ms: Range, best_ms: Range, times: Mapping[Range, float])
 @question(
     "Which election timeouts elect a first leader soonest?",
     lab=12,
-    start=lambda seed: Cluster(5, seed, FIGURE_2),
+    start=lambda seed: Cluster(5, seed, TASK_CONFIG),
 )
 def best_timeout(run: Cluster) -> Answer:
     """The shortest timeouts are the fastest, however close together they are."""
@@ -168,7 +169,7 @@ def far_apart(seed: int) -> Cluster:
     timeout_factor = random.choice([1.2, 10.0])
     timeout_ms = (round(delay_ms * timeout_factor), round(delay_ms * timeout_factor * 1.5))
     config = replace(
-        FIGURE_2,
+        TASK_CONFIG,
         delay_ms=(delay_ms, delay_ms),
         heartbeat_ms=delay_ms / 2,
         election_timeout_ms=timeout_ms,
@@ -231,7 +232,7 @@ def exact_timeout(seed: int) -> Cluster:
     heartbeat_ms = float(random.choice([30, 40, 50]))
     timeout_ms = heartbeat_ms * random.randint(3, 6) + 10
     config = replace(
-        FIGURE_2,
+        TASK_CONFIG,
         delay_ms=(5.0, 5.0),
         heartbeat_ms=heartbeat_ms,
         election_timeout_ms=(timeout_ms, timeout_ms + 1),
@@ -329,7 +330,7 @@ def narrow_or_wide(seed: int) -> Cluster:
     # With the narrow range, only three servers clearly beat a larger cluster. Four servers split
     # their votes as often as eight, because two candidates can tie.
     size = random.choice([3, 4]) if timeout_ms == wide_range else 3
-    return Cluster(size, seed, replace(FIGURE_2, election_timeout_ms=timeout_ms))
+    return Cluster(size, seed, replace(TASK_CONFIG, election_timeout_ms=timeout_ms))
 
 
 @question(

@@ -506,9 +506,13 @@ def test_real_servers_ignore_a_simulated_bandwidth_in_their_cluster_file(tmp_pat
         assert all(message.leader_commit for message in heartbeats_to_s3()[-4:])
 
 
+def slow_links(cluster: LiveCluster) -> set[tuple[str, str]]:
+    return {ends for ends, link in cluster.view.links.items() if link.delay_ms == (3, 3)}
+
+
 def test_all_links_of_a_server_can_be_slow(cluster: LiveCluster):
     cluster.set_link("S2", delay_ms=3)
     others = set(cluster.server_ids) - {"S2"}
     links = {ends for other in others for ends in (("S2", other), (other, "S2"))}
-    wait_until(lambda: set(cluster.view.links) == links)
+    wait_until(lambda: slow_links(cluster) == links)
     cluster.heal()

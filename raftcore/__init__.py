@@ -24,10 +24,8 @@ Examples:
 from typing import TYPE_CHECKING
 
 from raftcore._version import __version__ as __version__
-from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.commands import ReadMode
-from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
-from raftcore.vocabulary.errors import (
+from raftcore.arguments.public import public_module
+from raftcore.errors import (
     ClientNotFound,
     CommandError,
     CommandFailedError,
@@ -44,6 +42,10 @@ from raftcore.vocabulary.errors import (
     UnknownRulesError,
     UnsentError,
 )
+from raftcore.formats.scenario import Scenario
+from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -51,16 +53,14 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from raftcore.vocabulary.public import public_module
-from raftcore.vocabulary.scenario import Scenario
 
 if TYPE_CHECKING:
-    from raftcore.cluster.client_api import Client
-    from raftcore.cluster.client_operation import ClientOperation
-    from raftcore.cluster.cluster import Cluster
-    from raftcore.cluster.program_client import ProgramClient
-    from raftcore.cluster.server_log import LogEntry, ServerLog
-    from raftcore.cluster.servers import ClusterState, Servers, ServerState
+    from raftcore.cluster.api.client_api import Client
+    from raftcore.cluster.api.client_operation import ClientOperation
+    from raftcore.cluster.api.cluster import Cluster
+    from raftcore.cluster.api.server_log import LogEntry, ServerLog
+    from raftcore.cluster.api.servers import ClusterState, Servers, ServerState
+    from raftcore.cluster.drivers.program_client import ProgramClient
     from raftcore.consensus.rule_table import Rules
     from raftcore.recipes import RECIPES
     from raftcore.recording import Recording
@@ -120,16 +120,16 @@ __all__ = [
 public_module(
     __name__,
     lazy={
-        "Cluster": "raftcore.cluster.cluster",
-        "Client": "raftcore.cluster.client_api",
-        "ClientOperation": "raftcore.cluster.client_operation",
-        "ClusterState": "raftcore.cluster.servers",
+        "Cluster": "raftcore.cluster.api.cluster",
+        "Client": "raftcore.cluster.api.client_api",
+        "ClientOperation": "raftcore.cluster.api.client_operation",
+        "ClusterState": "raftcore.cluster.api.servers",
         "Difference": "raftcore.trace.diff",
-        "LogEntry": "raftcore.cluster.server_log",
-        "ProgramClient": "raftcore.cluster.program_client",
-        "ServerLog": "raftcore.cluster.server_log",
-        "ServerState": "raftcore.cluster.servers",
-        "Servers": "raftcore.cluster.servers",
+        "LogEntry": "raftcore.cluster.api.server_log",
+        "ProgramClient": "raftcore.cluster.drivers.program_client",
+        "ServerLog": "raftcore.cluster.api.server_log",
+        "ServerState": "raftcore.cluster.api.servers",
+        "Servers": "raftcore.cluster.api.servers",
         "Rules": "raftcore.consensus.rule_table",
         "Rulebook": "raftcore.user_code.rulebook",
         "Recording": "raftcore.recording",

@@ -9,6 +9,7 @@ Examples:
     >>> cluster.act(Crash(at_ms=2_000, server="S1"))
 """
 
+from raftcore.arguments.public import public_module
 from raftcore.vocabulary.actions import (
     ChangeMembership,
     Crash,
@@ -41,7 +42,6 @@ from raftcore.vocabulary.actions import (
     TransferLeadership,
     Wipe,
 )
-from raftcore.vocabulary.public import public_module
 
 __all__ = [
     "ChangeMembership",

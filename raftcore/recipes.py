@@ -15,16 +15,16 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import summary
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.arguments.advice import Catalogue
+from raftcore.arguments.public import public_function
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.staging import RECIPE_SEED, entries_in_flight, led_by_s1, lose_answer
 from raftcore.vocabulary.actions import SetLink
-from raftcore.vocabulary.advice import Catalogue
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
-from raftcore.vocabulary.public import public_function
 
 BEFORE_TIMEOUT_MS = 20.0
 """How long before an election timeout a recipe pauses, so that the viewer sees it coming."""

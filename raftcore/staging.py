@@ -10,18 +10,18 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import DEFAULTS, Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.arguments.public import public_function
+from raftcore.cluster.api.cluster import DEFAULTS, Cluster
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus.rule_table import Rules
+from raftcore.errors import ConfigError
 from raftcore.trace.view import ClusterView
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config, takes_settings, with_settings
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.initial_logs import AnyLogs, count_servers
 from raftcore.vocabulary.messages import AppendEntries
-from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.validation import as_ordered_list
 
 RECIPE_SEED = 22

@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 from raftcore._support.lab_files import originals
-from raftcore.course.classroom.released_files import checksum
+from raftcore.course.classroom.teacher.released_files import checksum
 
 ROOT = Path(__file__).parents[1]
 

@@ -9,7 +9,7 @@ from functools import partial
 from raftcore._support.reprs import short_repr
 from raftcore.checks.invariants.commands import DeterministicCommands
 from raftcore.checks.invariants.state_machine import StateMachineSafety
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 from widgets.jupyter.boxes import Box, VBox, close_widgets
 from widgets.play.frame import Frame
 from widgets.play.frame_source import FrameObserver

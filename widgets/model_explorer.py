@@ -5,10 +5,10 @@ from typing import cast
 from IPython.display import display
 
 from raftcore._support.reprs import short_repr, summary
+from raftcore.arguments.public import public_class
+from raftcore.errors import ConfigError
 from raftcore.modelcheck import ModelPath
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
-from raftcore.vocabulary.public import public_class
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_widgets, place
 from widgets.jupyter.unsendable import Unsendable

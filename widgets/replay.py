@@ -4,9 +4,9 @@ from collections.abc import Iterable
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.public import public_class
+from raftcore.errors import ConfigError
 from raftcore.trace.run import Run
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.public import public_class
 from widgets.jupyter.boxes import LayoutLike
 from widgets.lab import Lab
 

@@ -9,16 +9,16 @@ from contextlib import suppress
 from IPython.core.getipython import get_ipython
 from IPython.display import display
 
+from raftcore.errors import ControlError
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.errors import ControlError
 from widgets.jupyter import cell_outputs
 from widgets.text.cluster_status import cluster_status
 from widgets.views.lab_svg import moment_svg
 from widgets.views.svg import output_data
 
 RUN_CLASSES = [
-    ("raftcore.cluster.cluster", "Cluster"),
+    ("raftcore.cluster.api.cluster", "Cluster"),
     ("raftcore.live.live_cluster", "LiveCluster"),
 ]
 """The classes of runs, by name, since live clusters can't be imported on every system."""

@@ -1,9 +1,9 @@
 """The limit on the servers in a lab, and in figures that have a row or a line for each server."""
 
+from raftcore.errors import ConfigError
+from raftcore.formats.scenario import SMALL_CLUSTER
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scenario import SMALL_CLUSTER
 
 
 def why_too_large(view: ClusterView) -> str:

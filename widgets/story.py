@@ -9,15 +9,15 @@ from IPython.display import display
 from raftcore import Cluster
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.reprs import short_repr, summary
-from raftcore.cluster.cluster import simulation_of
-from raftcore.cluster.run_switching import public_cluster
+from raftcore.arguments.paths import check_export_path
+from raftcore.arguments.public import public_class
+from raftcore.arguments.scalars import int_argument
+from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.control.run_switching import public_cluster
+from raftcore.errors import ConfigError
 from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.paths import check_export_path
-from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.times import is_later, precise_time
 from raftcore.vocabulary.validation import as_list
 from widgets.jupyter import cell_outputs
@@ -149,8 +149,8 @@ class Story:
 
 def _steps_by_term(run: Run) -> list[Step]:
     # A lab opens faster without the tools for testing.
-    from raftcore.fuzz.reports.terms.chapter import captions  # noqa: PLC0415
-    from raftcore.fuzz.reports.terms.teller import tell_terms  # noqa: PLC0415
+    from raftcore.told_runs.chapter import captions  # noqa: PLC0415
+    from raftcore.told_runs.teller import tell_terms  # noqa: PLC0415
 
     timed_texts = list(simulation_of(run).captions) if isinstance(run, Cluster) else []
     told_ms = timed_texts[-1][0] if timed_texts else -inf  # The cluster may have run on since then.

@@ -7,6 +7,8 @@ testing. The checks are tested against them: each bug must violate the property 
 
 from collections.abc import Mapping
 
+from raftcore.arguments.advice import Catalogue
+from raftcore.arguments.public import public_module
 from raftcore.bugs.availability import AVAILABILITY
 from raftcore.bugs.elections import ELECTIONS
 from raftcore.bugs.membership import MEMBERSHIP
@@ -17,8 +19,6 @@ from raftcore.bugs.sessions import SESSIONS
 from raftcore.bugs.snapshots import SNAPSHOTS
 from raftcore.bugs.storage import STORAGE
 from raftcore.bugs.transfers import TRANSFERS
-from raftcore.vocabulary.advice import Catalogue
-from raftcore.vocabulary.public import public_module
 
 _ALL = (
     *AVAILABILITY,

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.bugs.sessions import lose_reply
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.consensus.extensions.reads import has_lost_majority
 from raftcore.consensus.replication import answer_client_request
 from raftcore.consensus.rule_table import Rules

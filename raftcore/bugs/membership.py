@@ -10,14 +10,14 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.consensus import replication
 from raftcore.consensus.extensions import membership, snapshots
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.errors import ControlError
 from raftcore.staging import ROUND_TRIP_MS, elect, settle
 from raftcore.vocabulary.basic_types import Index, ServerId
-from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.quorum import has_majority, majority

@@ -15,7 +15,7 @@ from math import inf
 from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import reads, stickiness, transfer
 from raftcore.consensus.leader_state import LeaderState

@@ -7,8 +7,8 @@ that drives a new cluster until the mistake shows.
 from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import replication
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState

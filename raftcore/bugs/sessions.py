@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.server import Server
 from raftcore.staging import MANUAL_ELECTIONS, elect, settle
 from raftcore.statemachine.state_machine import StateMachine

@@ -7,7 +7,7 @@ that drives a new cluster until the mistake shows.
 from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.consensus.extensions import snapshots
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState

@@ -10,16 +10,16 @@ from collections.abc import Callable
 from typing import ClassVar
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus.node_io import Ready
+from raftcore.errors import CorruptLogError
 from raftcore.server import Server
 from raftcore.staging import ROUND_TRIP_MS, elect, settle
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog, describe_damage
 from raftcore.storage.wal_format import Recovered, read_records
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.errors import CorruptLogError
 from raftcore.vocabulary.messages import AppendEntriesReply, Message, RequestVoteReply
 from raftcore.vocabulary.persistent_state import HardState, LogSuffix
 

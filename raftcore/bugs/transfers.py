@@ -6,7 +6,7 @@ A comment "wrong:" marks the mistake. The trigger drives a new cluster until the
 from typing import Any
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.consensus.node_io import Ready, Stimulus
 from raftcore.server import Server
 from raftcore.staging import elect, settle

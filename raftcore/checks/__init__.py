@@ -12,6 +12,7 @@ This package also exports the functions that say why an entry is not committed, 
 be lost, why there is no leader, and who can win an election.
 """
 
+from raftcore.arguments.public import public_module
 from raftcore.checks.linearizability import (
     LinearizabilityResult,
     Operation,
@@ -23,7 +24,6 @@ from raftcore.checks.violation import Violation
 from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.explain.fates import Fate, committed_as, entry_fate, fate_text
 from raftcore.explain.winners import can_win
-from raftcore.vocabulary.public import public_module
 
 __all__ = [
     "Fate",

@@ -1,6 +1,6 @@
 """Names of the failures in which a run makes no progress or sends too much, and their causes.
 
-Only a `NodeDiagnosis` (user_code/node_plugin.py) finds causes. Reports and views show them.
+Only a `NodeDiagnosis` (user_code/common/node_plugin.py) finds causes. Reports and views show them.
 """
 
 from msgspec import Struct

@@ -1,4 +1,4 @@
-"""Says which invariants and situations can be checked at each level of `Facts`.
+"""Says which invariants and situations can be checked at each level of `Known`.
 
 A "node" is a Raft implementation other than the lab's own. The levels say how much a Raft reports:
 
@@ -24,7 +24,7 @@ from raftcore.checks.invariants.outcomes import OpaqueVoteOnce, SameEntriesAppli
 from raftcore.checks.invariants.state_machine import StateMachineSafety
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 
 _INVARIANTS_OF_OUTCOMES = (
     MonotonicTerm,
@@ -93,53 +93,53 @@ _POSSIBLY_UNREPORTED_NAMES = frozenset(
 NOT_REPORTED = "An opaque node does not report what this check needs."
 
 
-def monitored_invariants(known: Facts) -> tuple[type[Invariant], ...]:
+def monitored_invariants(known: Known) -> tuple[type[Invariant], ...]:
     """The invariants that the monitor runs, in the order in which it reports their violations."""
-    if known < Facts.FIGURE_2:
+    if known < Known.FIGURE_2:
         return _INVARIANTS_OF_OUTCOMES
     return (*MOST_DIRECT_FIRST, DeterministicCommands)
 
 
-def unjudged_events(known: Facts) -> tuple[type, ...]:
+def unjudged_events(known: Known) -> tuple[type, ...]:
     """The event types that invariants must skip: for an opaque node, they don't show its state."""
-    return (ev.Synced, ev.Committed) if known < Facts.FIGURE_2 else ()
+    return (ev.Synced, ev.Committed) if known < Known.FIGURE_2 else ()
 
 
-def applicable_properties(known: Facts) -> list[type[Invariant | StateInvariant]]:
+def applicable_properties(known: Known) -> list[type[Invariant | StateInvariant]]:
     """The invariants and state invariants for which these facts are enough, in display order."""
     monitored_types = monitored_invariants(known)
     trace_invariants = [invariant for invariant in INVARIANTS if invariant in monitored_types]
-    state_invariants = STATE_INVARIANTS if known >= Facts.ALL else ()
+    state_invariants = STATE_INVARIANTS if known >= Known.ALL else ()
     return [*trace_invariants, *state_invariants]
 
 
-def recognisable_situations(known: Facts) -> frozenset[Situation]:
+def recognisable_situations(known: Known) -> frozenset[Situation]:
     """The situations for which these facts are enough."""
-    return _SITUATIONS_OF_OUTCOMES if known < Facts.FIGURE_2 else frozenset(SITUATIONS)
+    return _SITUATIONS_OF_OUTCOMES if known < Known.FIGURE_2 else frozenset(SITUATIONS)
 
 
-def possibly_hidden(known: Facts) -> frozenset[str]:
+def possibly_hidden(known: Known) -> frozenset[str]:
     """The names of the situations that can occur unseen if only these facts are known."""
     visible_situations = recognisable_situations(known)
     hidden_names = frozenset(
         situation.name for situation in SITUATIONS if situation not in visible_situations
     )
-    return hidden_names if known >= Facts.ALL else hidden_names | _POSSIBLY_UNREPORTED_NAMES
+    return hidden_names if known >= Known.ALL else hidden_names | _POSSIBLY_UNREPORTED_NAMES
 
 
 @cache
-def unchecked_invariants(known: Facts) -> Mapping[str, str]:
+def unchecked_invariants(known: Known) -> Mapping[str, str]:
     """Map the name of each trace invariant that is not checked on every server to the reason."""
     monitored_types = monitored_invariants(known)
     reasons = {
         invariant.name: NOT_REPORTED for invariant in INVARIANTS if invariant not in monitored_types
     }
-    if known < Facts.ALL:
+    if known < Known.ALL:
         # "A lower one" is a lower matchIndex: it only makes a leader send entries again.
         reasons.setdefault(MonotonicMatch.name, "In another Raft, a lower one is harmless.")
     return reasons
 
 
-def checks_all_step_rules(known: Facts) -> bool:
+def checks_all_step_rules(known: Known) -> bool:
     """Whether these facts are enough to check each step of a node against every SafetyRule."""
-    return known >= Facts.FIGURE_2
+    return known >= Known.FIGURE_2

@@ -26,7 +26,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry, RequestVoteReply
 
@@ -118,7 +118,7 @@ class RunState:
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
         self.config = config
-        self.known = Facts.ALL
+        self.known = Known.ALL
         self.entry_tree = EntryTree()
         self.initial_configuration = Configuration(tuple(server_ids))
         self.servers = {

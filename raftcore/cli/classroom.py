@@ -17,27 +17,29 @@ from msgspec.structs import replace
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.printable import printable
 from raftcore._support.progress_line import ProgressLine
+from raftcore.arguments.file_sizes import check_file_size
 from raftcore.cli.subcommands import Subcommands
-from raftcore.course.classroom.archives import Unpacker, UnreadableArchive
-from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
-from raftcore.course.classroom.class_grading import (
+from raftcore.course.classroom.common.archives import Unpacker, UnreadableArchive
+from raftcore.course.classroom.common.tasks import PartTask, Settings
+from raftcore.course.classroom.teacher.assignment_notebooks import NOTEBOOKS
+from raftcore.course.classroom.teacher.class_grading import (
     Grader,
     GradingJob,
     Mark,
     NotGraded,
     unless_unread,
 )
-from raftcore.course.classroom.course_file import (
+from raftcore.course.classroom.teacher.course_file import (
     Assignment,
     Course,
     check_assignment,
     load_course,
 )
-from raftcore.course.classroom.formats import FORMATS, joined
-from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
-from raftcore.course.classroom.handout import write_handout
-from raftcore.course.classroom.places import Places, find_places
-from raftcore.course.classroom.published import (
+from raftcore.course.classroom.teacher.formats import FORMATS, joined
+from raftcore.course.classroom.teacher.gradebook import NOT_GRADED, Gradebook
+from raftcore.course.classroom.teacher.handout import write_handout
+from raftcore.course.classroom.teacher.places import Places, find_places
+from raftcore.course.classroom.teacher.published import (
     DEFAULT_SEED_OF_1_X,
     changed_points,
     default_folder,
@@ -45,11 +47,10 @@ from raftcore.course.classroom.published import (
     earlier_seeds,
     has_unrecorded_seed,
 )
-from raftcore.course.classroom.released_files import notebook_bytes
-from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
-from raftcore.course.classroom.tasks import PartTask, Settings
-from raftcore.course.classroom.teacher_notes import teacher_notes
-from raftcore.course.classroom.uploads import (
+from raftcore.course.classroom.teacher.released_files import notebook_bytes
+from raftcore.course.classroom.teacher.results import TEACHER_PAGE, make_cache, write_results
+from raftcore.course.classroom.teacher.teacher_notes import teacher_notes
+from raftcore.course.classroom.teacher.uploads import (
     CACHE,
     check_layout,
     collect,
@@ -61,8 +62,7 @@ from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.project import PARTS
 from raftcore.course.submissions.outcome import Outcome
 from raftcore.course.submissions.sandbox import Sandbox
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.file_sizes import check_file_size
+from raftcore.errors import ConfigError
 
 
 def add_commands(commands: Subcommands) -> None:

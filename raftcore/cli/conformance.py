@@ -13,14 +13,14 @@ from pathlib import Path
 
 from raftcore._support.progress_line import ProgressLine
 from raftcore.cli.subcommands import Subcommands
-from raftcore.cluster.viewers import viewer
+from raftcore.cluster.api.viewers import viewer
 from raftcore.conformance.premises import Premise, premises_in
 from raftcore.conformance.scenarios import SCENARIOS, SNAPSHOTS
 from raftcore.conformance.script import NOT_COMPACTED
 from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, check_node
+from raftcore.errors import ConfigError, RaftLabError
 from raftcore.nodes import MitRaft, Program
-from raftcore.user_code.node_plugin import NodeType, is_node_type
-from raftcore.vocabulary.errors import ConfigError, RaftLabError
+from raftcore.user_code.common.node_plugin import NodeType, is_node_type
 
 MIT_MIN_SIZE = 3
 """MIT's course has no smaller clusters, and most solutions elect nobody in a cluster of one."""

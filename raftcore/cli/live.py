@@ -23,6 +23,7 @@ import msgspec
 from raftcore._support.console import unattended
 from raftcore._support.reprs import shortened
 from raftcore.cli.subcommands import Subcommands
+from raftcore.errors import ConfigError, ControlError, UnknownOutcomeError
 from raftcore.live.client import LiveClient, execute
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
 from raftcore.live.json_log import JsonLines
@@ -43,7 +44,6 @@ from raftcore.vocabulary.commands import (
     failure_reason,
 )
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError, ControlError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.values import decode_value, encode_value
 

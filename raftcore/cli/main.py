@@ -10,8 +10,8 @@ from io import TextIOWrapper
 
 from raftcore import __version__
 from raftcore._support.printable import printable
+from raftcore.errors import ConfigError, RaftLabError
 from raftcore.vocabulary.commands import VERBS
-from raftcore.vocabulary.errors import ConfigError, RaftLabError
 
 COMMANDS = {
     "raftcore.cli.open_tour": ("open",),

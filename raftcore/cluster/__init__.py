@@ -1,1 +1,1 @@
-"""A simulated Raft cluster: clock, network, disks, clients, and the public class `Cluster`."""
+"""The simulated cluster. Users' calls enter at `api`, and a lab's at `control`."""

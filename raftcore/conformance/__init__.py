@@ -5,8 +5,8 @@
 `raft-lab test` does the same in a terminal. See docs/your_raft/test.md.
 """
 
+from raftcore.arguments.public import public_module
 from raftcore.conformance.suite import ScenarioResult, check_node
-from raftcore.vocabulary.public import public_module
 
 __all__ = ["ScenarioResult", "check_node"]
 

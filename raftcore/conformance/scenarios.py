@@ -23,8 +23,8 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.messages import AppendEntries, Opaque, is_reply
 
 ELECTIONS = "elections"
@@ -549,7 +549,7 @@ def crashes_after_votes(script: Script) -> None:
     """Servers restart right after they have voted, while other candidates still ask."""
 
     def has_voted(server: ServerView, view: ClusterView) -> bool:
-        if server.known >= Facts.FIGURE_2:
+        if server.known >= Known.FIGURE_2:
             return server.voted_for not in (None, server.id)
         # An opaque node does not report its vote, so guess from its messages in flight: a
         # candidate sends to all the others, whereas a voter answers only one server.

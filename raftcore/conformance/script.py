@@ -27,8 +27,9 @@ from raftcore.checks.causes import (
     TOO_MANY_MESSAGES,
 )
 from raftcore.checks.liveness.convergence import uncommitted_on_majority
-from raftcore.cluster.cluster import Cluster, repeat_run, simulation_of
-from raftcore.cluster.sim_client import SubmittedCommand
+from raftcore.cluster.api.cluster import Cluster, repeat_run, simulation_of
+from raftcore.cluster.clients.sim_client import SubmittedCommand
+from raftcore.errors import ControlError
 from raftcore.nodes.diagnosis.causes import furthest_behind
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.message_format import quoted
@@ -38,10 +39,9 @@ from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterministic_no
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId
 from raftcore.vocabulary.commands import Append, Get, Set
-from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageDelivered, MessageSent, Synced
 from raftcore.vocabulary.extension_messages import PreVote
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote, is_reply
 from raftcore.vocabulary.step_rules import ProgressRule
 
@@ -679,7 +679,7 @@ def _why_no_leader(group: Group, view: ClusterView) -> str:
     leader = view.servers[name]
     followers = view.followers_of(leader)
     for server in group:
-        if server not in followers and leader.known < Facts.FIGURE_2:
+        if server not in followers and leader.known < Known.FIGURE_2:
             return f"{server} is not in term {leader.current_term}, which {name} leads"
         if server not in followers:
             return f"{server} does not follow {name}, the leader of term {leader.current_term}"
@@ -690,7 +690,7 @@ def _why_not_applied(group: Group, index: int, view: ClusterView) -> str:
     if all(view.servers[name].last_applied >= index for name in group):
         return ""
     server = view.servers[furthest_behind(view, group)]
-    log = f"its log ends at {server.log.last_index}, and " if server.known >= Facts.FIGURE_2 else ""
+    log = f"its log ends at {server.log.last_index}, and " if server.known >= Known.FIGURE_2 else ""
     return (
         f"{server.id} has not caught up: index {index} is committed, but {log}it has "
         f"applied up to {server.last_applied}"

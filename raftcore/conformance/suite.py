@@ -21,6 +21,8 @@ from msgspec.structs import replace
 from raftcore._support.console import unattended
 from raftcore._support.progress_line import progress_callback, silent
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.public import public_class, public_function
+from raftcore.arguments.scalars import int_argument
 from raftcore.checks.causes import (
     DEPOSED,
     NO_ANSWER,
@@ -31,10 +33,11 @@ from raftcore.checks.causes import (
     Cause,
 )
 from raftcore.checks.violation import RuleFailure
-from raftcore.cluster.cluster import Cluster, repeat_run
+from raftcore.cluster.api.cluster import Cluster, repeat_run
 from raftcore.conformance.premises import is_between_servers, premises_in
 from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS, NamedScenario
 from raftcore.conformance.script import EXPECTATIONS, Script
+from raftcore.errors import RUNAWAY, ConfigError, RuleError
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.reports.counterexample import Counterexample
@@ -43,14 +46,11 @@ from raftcore.fuzz.runner import run_and_check, run_seed, with_long_timeout
 from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.nodes.mit import MitRaft
+from raftcore.user_code.common.node_plugin import NodeType, is_node_type
 from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterministic_node
-from raftcore.user_code.node_plugin import NodeType, is_node_type
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import MessageAction
 from raftcore.vocabulary.config import PRODUCTION, Config
-from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError
-from raftcore.vocabulary.public import public_class, public_function
-from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.validation import as_list
 from raftcore.workers import count_cores
 

@@ -5,6 +5,7 @@ rules may call any of them. This module also exports the messages of the extensi
 docs/develop/reading_the_code.md is a guide.
 """
 
+from raftcore.arguments.public import public_module
 from raftcore.consensus import election, replication
 from raftcore.consensus.base_state import SnapshotTransfer
 from raftcore.consensus.extensions import (
@@ -31,7 +32,6 @@ from raftcore.vocabulary.extension_messages import (
 )
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
 from raftcore.vocabulary.persistent_state import Snapshot
-from raftcore.vocabulary.public import public_module
 from raftcore.vocabulary.quorum import has_majority, is_quorum, quorum_index
 from raftcore.vocabulary.reasons import Reason
 

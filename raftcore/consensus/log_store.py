@@ -7,9 +7,9 @@ configuration, which applies as soon as its entry is in the log (§6).
 from collections.abc import Iterable
 from dataclasses import dataclass
 
+from raftcore.errors import LogIndexError
 from raftcore.vocabulary.basic_types import Index, Term
 from raftcore.vocabulary.commands import value_bytes
-from raftcore.vocabulary.errors import LogIndexError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot

@@ -19,10 +19,10 @@ from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, Ready, Sa
 from raftcore.consensus.ready_builder import ReadyBuilder
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.errors import LogIndexError
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import LogIndexError
 from raftcore.vocabulary.events import AppendRefused, VoteDenied
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (

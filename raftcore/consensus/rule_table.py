@@ -13,6 +13,7 @@ from msgspec.structs import astuple
 
 from raftcore._support.reprs import changed_fields, short_repr
 from raftcore._support.signatures import signature_of
+from raftcore.arguments.keywords import KeywordsOnly, Replaceable
 from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import (
     membership,
@@ -23,9 +24,9 @@ from raftcore.consensus.extensions import (
     transfer,
 )
 from raftcore.consensus.state import NodeState
+from raftcore.errors import ConfigError
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Result
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
@@ -33,7 +34,6 @@ from raftcore.vocabulary.extension_messages import (
     PreVoteReply,
     TimeoutNow,
 )
-from raftcore.vocabulary.keywords import KeywordsOnly, Replaceable
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,

@@ -10,9 +10,14 @@ student's work. The other names are for writing new tasks.
 from importlib.util import find_spec
 from typing import TYPE_CHECKING
 
+from raftcore.arguments.public import public_module
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.challenges.challenge import GoalMissed
-from raftcore.course.classroom.autograder_checks import autograde, check_criterion, check_part
+from raftcore.course.classroom.student.autograder_checks import (
+    autograde,
+    check_criterion,
+    check_part,
+)
 from raftcore.course.exams.answer import Possibility, can_arise
 from raftcore.course.exams.rule_changes import Consequence, what_breaks
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report
@@ -25,10 +30,9 @@ from raftcore.course.project import grade_part as grade_project
 from raftcore.course.project import load_raft
 from raftcore.course.submissions.notebook_grading import grade
 from raftcore.staging import cluster_with_leader, with_logs
-from raftcore.vocabulary.public import public_module
 
 if TYPE_CHECKING:
-    from raftcore.course.classroom.hand_in import hand_in
+    from raftcore.course.classroom.student.hand_in import hand_in
     from raftcore.course.tutorial_raft import Tutorial
 
 __all__ = [
@@ -71,7 +75,7 @@ if find_spec("raftcore.course.tutorial_raft"):
 public_module(
     __name__,
     lazy={
-        "hand_in": "raftcore.course.classroom.hand_in",
+        "hand_in": "raftcore.course.classroom.student.hand_in",
         "Tutorial": "raftcore.course.tutorial_raft",  # the handout for a project lacks this file
     },
 )

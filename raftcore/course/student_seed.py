@@ -4,7 +4,7 @@ from hashlib import sha256
 from unicodedata import normalize
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 
 PLACEHOLDER = "your-id"
 """What a handout's notebook has where the student writes their id."""

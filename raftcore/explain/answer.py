@@ -32,11 +32,11 @@ from raftcore.explain.obstacles import Kind, Need, Obstacle, Wait, distinct, lin
 from raftcore.explain.remedies import delay_advice, remedy_text
 from raftcore.explain.short_timers import SHORT_TIMERS_TEXT
 from raftcore.facts.reach import is_cut
+from raftcore.formats.scenario import SMALL_CLUSTER
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.connection import LinkProblem
 from raftcore.vocabulary.regions import distance_ms
-from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from raftcore.vocabulary.timing import timing_problem, write_ms
 from raftcore.vocabulary.wording import join_with_and
 

@@ -27,10 +27,10 @@ from raftcore.explain.obstacles import (
 )
 from raftcore.facts.reach import can_commit, connected_groups, reachable_voters
 from raftcore.facts.tallies import tally
+from raftcore.formats.scenario import SMALL_CLUSTER
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, Address, ServerId
 from raftcore.vocabulary.quorum import is_quorum
-from raftcore.vocabulary.scenario import SMALL_CLUSTER
 
 
 class Outlook(Enum):

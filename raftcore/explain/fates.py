@@ -11,14 +11,14 @@ from enum import StrEnum
 
 from raftcore._support.last_call import cache_last_call
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.public import public_function
+from raftcore.arguments.scalars import int_argument
+from raftcore.errors import ConfigError, ServerNotFound
 from raftcore.explain.connectivity import has_enough_support, voters_for
 from raftcore.explain.eligible_leaders import has_quorum_from
 from raftcore.facts.logs import has_entry, holds
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.errors import ConfigError, ServerNotFound
-from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.wording import join_with_and
 
 MAX_NAMED_SERVERS = 3

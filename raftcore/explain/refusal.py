@@ -8,13 +8,14 @@
 
 from collections.abc import Mapping
 
+from raftcore.arguments.public import public_function
+from raftcore.errors import ConfigError
 from raftcore.explain.answer import join_sentences
 from raftcore.facts.refusals import Refusal, refusal_at
 from raftcore.facts.verdicts import Request, Verdict, request_term
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import LEADER, ServerId
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import (
     AppendRefused,
     Event,
@@ -31,7 +32,6 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.reasons import Reason
 
 REFUSAL_SECTIONS = {

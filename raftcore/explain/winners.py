@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
+from raftcore.arguments.public import public_function
 from raftcore.explain.connectivity import has_enough_support, is_moving, may_campaign, voters_for
 from raftcore.explain.eligible_leaders import eligible_leaders
 from raftcore.facts.logs import has_entry
@@ -20,7 +21,6 @@ from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries
-from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.regions import farthest_server_ms
 

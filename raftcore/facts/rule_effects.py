@@ -14,7 +14,7 @@ from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.messages import Entry
 
 Effects: TypeAlias = Mapping[str, Any]
-"""The effects of a call, by names such as "returned". user_code/comparison.py finds them."""
+"""The effects of a call, by names such as "returned". user_code/rules/comparison.py finds them."""
 
 TIMER = "reset the election timer:"
 LOWERED = "lowered nextIndex:"

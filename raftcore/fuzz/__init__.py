@@ -5,11 +5,11 @@ actions. `FaultMix` sets how often each kind of fault occurs. Every run is deter
 """
 
 from raftcore._support.progress_line import silent
+from raftcore.arguments.public import public_module
 from raftcore.fuzz.hunt import hunt
 from raftcore.fuzz.liveness.liveness_after_heal import why_not_live, why_not_live_after_heal
 from raftcore.fuzz.reports.counterexample import Counterexample
 from raftcore.fuzz.runs.fault_mix import FaultMix
-from raftcore.vocabulary.public import public_module
 
 __all__ = [
     "Counterexample",

@@ -10,19 +10,19 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
-from raftcore.cluster.cluster import Cluster, simulation_of
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached, ConfigError, RuleError
+from raftcore.formats.scenario import Scenario
 from raftcore.statemachine.command_text import format_command, parse_commands
 from raftcore.trace.trace import Trace
-from raftcore.user_code.application import CommandSet
-from raftcore.user_code.client_programs import AnyPrograms
+from raftcore.user_code.applications.client_programs import AnyPrograms
+from raftcore.user_code.applications.commands import CommandSet
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import StartWorkload, Submit
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import Command
-from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, RuleError
 from raftcore.vocabulary.events import Called, Completed, InvariantChecked, Invoked
-from raftcore.vocabulary.scenario import Scenario
 
 SETUP_CLIENT = "C100"
 

@@ -10,13 +10,13 @@ from typing import Self
 
 from msgspec import Struct, field
 
-from raftcore.cluster.program_state import ProgramState
+from raftcore.cluster.state.program_state import ProgramState
+from raftcore.formats.scenario import Scenario
 from raftcore.fuzz.application import SETUP_CLIENT
 from raftcore.fuzz.sent_commands import SentCommand, sent_commands
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import StopWorkload
-from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.wording import counted, join_with_and
 
 SUCCEEDED = "succeeded"

@@ -8,13 +8,13 @@ from msgspec import Struct
 
 from raftcore.checks.causes import Cause
 from raftcore.checks.violation import RuleFailure, Violation
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.errors import RUNAWAY, RuleError
+from raftcore.formats.scenario import Scenario
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import TimeOut
 from raftcore.vocabulary.basic_types import CANDIDATE, ServerId
-from raftcore.vocabulary.errors import RUNAWAY, RuleError
 from raftcore.vocabulary.events import Event, PreVoteStarted, RoleChanged, TimerSet
-from raftcore.vocabulary.scenario import Scenario
 
 
 class Failure(Struct, frozen=True):

@@ -15,8 +15,10 @@ from msgspec.structs import replace
 from raftcore._support.console import unattended
 from raftcore.checks.liveness.convergence import convergence_limit_ms
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
-from raftcore.cluster.program_state import ProgramState, describe_waits
+from raftcore.cluster.api.cluster import AnyRules, Cluster, simulation_of
+from raftcore.cluster.state.program_state import ProgramState, describe_waits
+from raftcore.errors import RuleError
+from raftcore.formats.scenario import Scenario
 from raftcore.fuzz.application import SETUP_CLIENT, TERMINATION, programs_in
 from raftcore.fuzz.liveness.liveness_after_heal import has_faults, heal_all
 from raftcore.fuzz.runs.application_runs import STALLS_MS
@@ -28,10 +30,8 @@ from raftcore.vocabulary.actions import StartWorkload, Submit
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.regions import farthest_client_ms, farthest_server_ms
-from raftcore.vocabulary.scenario import Scenario
 
 PATIENCE_MS = max(STALLS_MS)
 """How long a correct program may wait, for example until a lease expires."""

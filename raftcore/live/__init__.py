@@ -6,7 +6,7 @@ docs/use/live.md explains it.
 import os
 from typing import TYPE_CHECKING
 
-from raftcore.vocabulary.public import public_module
+from raftcore.arguments.public import public_module
 
 if os.name != "posix":
     raise ImportError("raftcore.live needs Linux or macOS; on Windows, use it in WSL")

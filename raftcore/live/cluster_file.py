@@ -18,6 +18,12 @@ from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_together, sync_directory
 from raftcore._support.reprs import short_repr, shortened
+from raftcore.arguments.file_sizes import check_file_size
+from raftcore.arguments.paths import check_path
+from raftcore.arguments.scalars import int_argument
+from raftcore.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
+from raftcore.formats.migrations.tasks import config_as_saved
+from raftcore.formats.scenario import SMALL_CLUSTER, Scenario
 from raftcore.live.addresses import CLIENT, ServerAddress, TlsAddress, UnixAddress, parse_address
 from raftcore.live.link_faults import refuse_simulated, with_real_links
 from raftcore.live.real_clock import CLOCK, RealClock
@@ -26,13 +32,7 @@ from raftcore.live.trace_writer import TraceWriter, latest_event
 from raftcore.live.wire import MAX_FRAME_BYTES
 from raftcore.vocabulary.basic_types import ClientId, ServerId, is_server_name
 from raftcore.vocabulary.config import PRODUCTION, Config, check_config
-from raftcore.vocabulary.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
 from raftcore.vocabulary.events import Crashed, Halted
-from raftcore.vocabulary.file_sizes import check_file_size
-from raftcore.vocabulary.migrations.tasks import config_as_saved
-from raftcore.vocabulary.paths import check_path
-from raftcore.vocabulary.scalars import int_argument
-from raftcore.vocabulary.scenario import SMALL_CLUSTER, Scenario
 
 FILE_NAME = "cluster.json"
 VERSION = 2

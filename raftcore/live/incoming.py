@@ -15,6 +15,7 @@ from typing import Any, Protocol, cast, get_args
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
+from raftcore.errors import NO_LIVE_COMMANDS, CommandError
 from raftcore.live.addresses import CLIENT, certificate_has_name
 from raftcore.live.large_requests import ReadingTurns
 from raftcore.live.wire import (
@@ -39,7 +40,6 @@ from raftcore.live.wire import (
 )
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, is_server_name
 from raftcore.vocabulary.commands import LARGE_BYTES, MAX_KEY_BYTES, Call, Get, OpenSession
-from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, CommandError
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import ClientRequest, Rpc
 from raftcore.vocabulary.validation import check_command

@@ -9,7 +9,7 @@ from errno import EDQUOT, EFBIG, ENOSPC
 from pathlib import Path
 
 from raftcore._support.atomic_files import sync_directory
-from raftcore.vocabulary.errors import ControlError, DiskFullError, DiskReadError
+from raftcore.errors import ControlError, DiskFullError, DiskReadError
 
 _DISK_FULL_ERRORS = {ENOSPC, EDQUOT, EFBIG}
 

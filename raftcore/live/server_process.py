@@ -22,6 +22,7 @@ from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS, why_no_
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
+from raftcore.errors import ControlError, DiskFullError, RaftLabError, RuleError
 from raftcore.live.addresses import ServerAddress
 from raftcore.live.cluster_file import NEW, DataDirectory, start_clock, trace_file
 from raftcore.live.guarded_server import GuardedServer
@@ -43,11 +44,10 @@ from raftcore.live.wire import (
     decode,
 )
 from raftcore.storage.wal import generations
-from raftcore.user_code.printing import PrintRecorder, called_through
+from raftcore.user_code.common.printing import PrintRecorder, called_through
 from raftcore.user_code.rulebook import CORRECT, Rulebook
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
 from raftcore.vocabulary.basic_types import Address, ClientId, Role, ServerId
-from raftcore.vocabulary.errors import ControlError, DiskFullError, RaftLabError, RuleError
 from raftcore.vocabulary.events import (
     Applied,
     ConfigurationChanged,

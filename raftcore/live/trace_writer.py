@@ -15,11 +15,11 @@ from pathlib import Path
 import msgspec
 
 from raftcore._support.reprs import shortened
+from raftcore.errors import UNREADABLE, FileError
 from raftcore.live.os_disk import write_all
 from raftcore.live.wire import ENCODER, Parcel
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.clock import Clock
-from raftcore.vocabulary.errors import UNREADABLE, FileError
 from raftcore.vocabulary.events import (
     AnyEvent,
     Event,

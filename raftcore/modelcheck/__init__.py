@@ -5,10 +5,10 @@ timeouts and crashes within the bounds, and finds the shortest path to a violati
 one such path: choose the next step yourself, or go back.
 """
 
+from raftcore.arguments.public import public_module
 from raftcore.modelcheck.bfs import ExploreResult, explore
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.path import ModelPath
-from raftcore.vocabulary.public import public_module
 
 __all__ = ["Bounds", "ExploreResult", "ModelPath", "explore"]
 

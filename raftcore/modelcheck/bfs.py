@@ -12,7 +12,10 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore._support.stopwatch import Stopwatch
+from raftcore.arguments.public import public_class, public_function
+from raftcore.arguments.scalars import int_argument
 from raftcore.checks.violation import RuleFailure, Violation
+from raftcore.errors import ConfigError, RuleError, UnknownOutcomeError
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.model import Model, Successor
 from raftcore.modelcheck.model_invariants import SOMETIMES
@@ -20,11 +23,8 @@ from raftcore.modelcheck.path import ModelPath
 from raftcore.modelcheck.state import ModelState
 from raftcore.modelcheck.symmetry import SymmetricTransitions, Symmetry, SymmetryBroken
 from raftcore.modelcheck.transitions import NondeterministicRule, TransitionTable
+from raftcore.user_code.common.errors import hide_wrapper_frames
 from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterminism_message
-from raftcore.user_code.errors import hide_wrapper_frames
-from raftcore.vocabulary.errors import ConfigError, RuleError, UnknownOutcomeError
-from raftcore.vocabulary.public import public_class, public_function
-from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.wording import counted
 
 _NO_PREDECESSOR = -1

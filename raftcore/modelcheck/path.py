@@ -5,8 +5,12 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, summary
+from raftcore.arguments.public import public_class
+from raftcore.arguments.scalars import int_argument
 from raftcore.checks.violation import Violation
-from raftcore.cluster.codegen import cluster_arguments, import_lines
+from raftcore.cluster.api.codegen import cluster_arguments, import_lines
+from raftcore.errors import ConfigError, ControlError
+from raftcore.formats.scenario import Scenario
 from raftcore.modelcheck.bounds import BOUND_NAMES, Bounds
 from raftcore.modelcheck.model import Model
 from raftcore.modelcheck.path_trace import PathTrace
@@ -22,13 +26,9 @@ from raftcore.modelcheck.state import (
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
-from raftcore.user_code.rule_code import RuleNames
+from raftcore.user_code.common.rule_code import RuleNames
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError, ControlError
-from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scalars import int_argument
-from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_list
 
 

@@ -15,15 +15,15 @@ from raftcore.checks.state_invariants.single_server import check_server
 from raftcore.checks.state_invariants.two_state import ServerSummary, summarize_server
 from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.rule_table import Rules
+from raftcore.errors import CorruptLogError, RaftLabError
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.canonical import Interner, canonicalize, canonicalize_files, recovered
 from raftcore.modelcheck.server_harness import DiskFiles, Output, ServerHarness
 from raftcore.modelcheck.state import CRASH, FIRST_START, RESTART, Packet
+from raftcore.user_code.common.supervisor import blame, needs_blame
 from raftcore.user_code.determinism import nondeterminism_message, nondeterministic_rule
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.user_code.supervisor import blame, needs_blame
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
-from raftcore.vocabulary.errors import CorruptLogError, RaftLabError
 from raftcore.vocabulary.events import Crashed, Halted, Restarted
 from raftcore.vocabulary.messages import Entry
 

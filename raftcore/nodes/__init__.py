@@ -5,6 +5,7 @@
 docs/your_raft/reference/protocol.md specifies both.
 """
 
+from raftcore.arguments.public import public_module
 from raftcore.nodes.go_program import Etcd, Hashicorp
 from raftcore.nodes.mit import MitRaft
 from raftcore.nodes.node import Node
@@ -27,7 +28,6 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.persistent_state import Snapshot
-from raftcore.vocabulary.public import public_module
 
 __all__ = [
     "AppendEntries",

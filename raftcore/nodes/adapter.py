@@ -36,6 +36,7 @@ from raftcore.consensus.node_io import (
     Stimulus,
 )
 from raftcore.consensus.rule_table import Rules
+from raftcore.errors import RUNAWAY, RuleError
 from raftcore.nodes import protocol
 from raftcore.nodes.budget import CLOCK, StepBudget
 from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
@@ -51,14 +52,13 @@ from raftcore.nodes.translation import (
     message_of_node,
     sender_of,
 )
-from raftcore.user_code.node_plugin import Emit, NodeStep
+from raftcore.user_code.common.node_plugin import Emit, NodeStep
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import extension_messages as ext
 from raftcore.vocabulary import messages as lab
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import RUNAWAY, RuleError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.node_format import ClientCommand
 from raftcore.vocabulary.persistent_state import HardState, Snapshot

@@ -9,9 +9,9 @@ from collections import Counter, defaultdict
 from itertools import pairwise
 from statistics import median
 
+from raftcore.errors import RUNAWAY
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.protocol import Input, OnMessage, OnTimer
-from raftcore.vocabulary.errors import RUNAWAY
 
 CLOCK = "clock"
 """The one timer that the lab's Go library (go/lockstep) uses for all the sleeps of a Raft.

@@ -7,9 +7,9 @@ from typing import Any
 import msgspec
 
 from raftcore._support.source_lines import definition_place
+from raftcore.errors import NEVER_RETURNS, RuleError
 from raftcore.nodes.protocol import AnyOutput, Output, State, without_progress
 from raftcore.nodes.wire import validated_copy
-from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
 
 INVALID_OUTPUT = "Invalid output"
 """The name under which a hunt reports output that breaks the protocol."""

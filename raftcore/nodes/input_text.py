@@ -4,7 +4,7 @@ from typing import assert_never
 
 from raftcore.nodes import protocol
 from raftcore.nodes.message_format import quoted
-from raftcore.user_code.value_text import in_words
+from raftcore.user_code.rules.value_text import in_words
 from raftcore.vocabulary.wording import counted
 
 

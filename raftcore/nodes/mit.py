@@ -16,15 +16,15 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.public import public_class
+from raftcore.errors import ConfigError, RuleError
 from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error, timeout_error
 from raftcore.nodes.figure2.trial import Recognition, recognise
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
 from raftcore.nodes.message_format import quoted
 from raftcore.nodes.program import ProgramProcess
 from raftcore.nodes.protocol import AnyOutput, Input, OnMessage, OnSnapshot, OpaqueOutput
-from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.messages import Opaque
-from raftcore.vocabulary.public import public_class
 
 STAND_INS = ("labrpc", "labgob", "tester1")
 RAFT_FOLDERS = ("", "raft1", "raft", "src/raft1", "src/raft")

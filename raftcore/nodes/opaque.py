@@ -13,6 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from raftcore.consensus.node_io import Ready, Saved, Stimulus
+from raftcore.errors import RuleError
 from raftcore.nodes import protocol
 from raftcore.nodes.adapter import NodeAdapter
 from raftcore.nodes.errors import node_error
@@ -23,7 +24,6 @@ from raftcore.nodes.steps.findings import REPEAT_MS
 from raftcore.nodes.translation import entry_of_node
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Index
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import ClientRequest, Entry, Opaque, Rpc
 from raftcore.vocabulary.node_format import ClientCommand, CommandWithTerm
 from raftcore.vocabulary.persistent_state import Checkpoint, OpaqueDisk, Snapshot, is_snapshot_data

@@ -1,4 +1,4 @@
-"""Plugs Python nodes and programs into a cluster, as user_code/node_plugin.py specifies.
+"""Plugs Python nodes and programs into a cluster, as user_code/common/node_plugin.py specifies.
 
 A node is another Raft implementation: a subclass of Node, or a Program in any language.
 """
@@ -12,8 +12,14 @@ from raftcore.nodes.node import Node
 from raftcore.nodes.opaque import OpaqueAdapter
 from raftcore.nodes.program import Program
 from raftcore.nodes.python_node import PythonNode
-from raftcore.user_code.names import name_rule
-from raftcore.user_code.node_plugin import Adapter, Emit, NodeDiagnosis, NodeOptions, NodePlugin
+from raftcore.user_code.common.names import name_rule
+from raftcore.user_code.common.node_plugin import (
+    Adapter,
+    Emit,
+    NodeDiagnosis,
+    NodeOptions,
+    NodePlugin,
+)
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import COLON, NODE, CustomRule
 

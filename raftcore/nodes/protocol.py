@@ -13,6 +13,7 @@ from typing import Annotated, Protocol, TypeAlias
 from msgspec import Meta, Struct
 from msgspec.structs import fields, replace
 
+from raftcore.arguments.scalars import LONGEST_MS
 from raftcore.nodes.message_format import NODE_FIELDS
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import (
@@ -31,7 +32,6 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.node_format import ClientCommand, CommandWithTerm, Number
 from raftcore.vocabulary.persistent_state import Snapshot
-from raftcore.vocabulary.scalars import LONGEST_MS
 
 ELECTION = "election"
 HEARTBEAT = "heartbeat"

@@ -15,10 +15,10 @@ from typing import Any
 
 import msgspec
 
+from raftcore.errors import RuleError
 from raftcore.nodes.node import Node
 from raftcore.nodes.protocol import ELECTION, HEARTBEAT, Message, Saved, State
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, Role, ServerId, Term
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,

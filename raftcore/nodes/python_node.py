@@ -3,12 +3,12 @@
 from collections.abc import Callable
 
 from raftcore._support.console import Capture
+from raftcore.errors import RuleError
 from raftcore.nodes.errors import checked_output
 from raftcore.nodes.node import Node, new_node, step_node
 from raftcore.nodes.protocol import AnyOutput, Input
-from raftcore.user_code.errors import raised_error, rule_wrapper, safe_repr
-from raftcore.user_code.timeout import limited
-from raftcore.vocabulary.errors import RuleError
+from raftcore.user_code.common.errors import raised_error, rule_wrapper, safe_repr
+from raftcore.user_code.common.timeout import limited
 
 
 class PythonNode:

@@ -7,13 +7,13 @@ import numpy as np
 import pandas as pd
 from msgspec.structs import asdict
 
+from raftcore.formats.scenario import Scenario
 from raftcore.recording.event_rows import Array, EventRows
 from raftcore.recording.outage_tables import Commits, find_outages
 from raftcore.recording.table_schemas import FAULTS, OUTAGES, intervals_to_frame
 from raftcore.trace.faults import FAULT_EVENTS, Fault, FaultTracker, join_names
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, LeadershipTracker
 from raftcore.vocabulary.basic_types import ServerId, is_client_name
-from raftcore.vocabulary.scenario import Scenario
 
 
 def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]:

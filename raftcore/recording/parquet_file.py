@@ -22,22 +22,22 @@ from msgspec import UNSET, Struct, UnsetType
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._version import __version__
+from raftcore.arguments.paths import PARQUET
 from raftcore.checks.reference_kv import expected_effect
 from raftcore.checks.violation import Violation
-from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
-from raftcore.recording.event_rows import EventRows
-from raftcore.recording.validation import check_actions, check_names
-from raftcore.vocabulary.commands import Append, Cas
-from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
-from raftcore.vocabulary.migrations.recordings import (
+from raftcore.errors import UNREADABLE, CommandError, ConfigError, FileError
+from raftcore.formats.migrations.recordings import (
     OLDEST_VERSION,
     UNTYPED_EVENTS,
     advice_for_unreadable,
     migrate_recorded_scenario,
     warn_of_untyped_commands,
 )
-from raftcore.vocabulary.paths import PARQUET
-from raftcore.vocabulary.scenario import Scenario, check_scenario, listed_settings
+from raftcore.formats.scenario import Scenario, check_scenario, listed_settings
+from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
+from raftcore.recording.event_rows import EventRows
+from raftcore.recording.validation import check_actions, check_names
+from raftcore.vocabulary.commands import Append, Cas
 
 FORMAT = "raftlab recording"
 VERSION = 12

@@ -29,7 +29,7 @@ from raftcore.recording.table_schemas import (
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Role, ServerId
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.regions import region_of
 
@@ -260,7 +260,7 @@ def _intervals_frame(rows: EventRows, changes: _Changes, config: Config) -> pd.D
     opaque_servers = [
         rows.words("server").index(event.server)
         for _, event in rows.events(ev.NodeStarted)
-        if event.known < Facts.FIGURE_2
+        if event.known < Known.FIGURE_2
     ]
     reports_state = ~np.isin(changes.servers[shown_rows], opaque_servers)
     is_leader = columns["role"] == ROLES.index(LEADER.value)

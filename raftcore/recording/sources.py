@@ -5,13 +5,13 @@ from typing import Protocol
 
 import pyarrow as pa
 
+from raftcore.formats.scenario import Scenario
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.file_trace import FileTrace
 from raftcore.recording.parquet_file import Header
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Created
-from raftcore.vocabulary.scenario import Scenario
 
 
 class Source(Protocol):

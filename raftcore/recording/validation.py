@@ -10,19 +10,19 @@ import pyarrow as pa
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, shortened
+from raftcore.errors import (
+    UNREADABLE,
+    CommandError,
+    ConfigError,
+    FileError,
+)
+from raftcore.formats.scenario import Scenario, check_scenario
 from raftcore.recording.event_columns import (
     EVENT_TYPES,
 )
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import EVENTS
 from raftcore.vocabulary.basic_types import is_client_name, is_server_name
-from raftcore.vocabulary.errors import (
-    UNREADABLE,
-    CommandError,
-    ConfigError,
-    FileError,
-)
-from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 _BATCH_EVENTS = 1 << 17
 

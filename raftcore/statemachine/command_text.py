@@ -26,6 +26,7 @@ from msgspec import UNSET
 from msgspec.structs import asdict, replace
 
 from raftcore._support.reprs import short_repr
+from raftcore.errors import CommandError, ConfigError
 from raftcore.vocabulary.actions import Action, StartWorkload, Submit
 from raftcore.vocabulary.commands import (
     EXAMPLES,
@@ -41,7 +42,6 @@ from raftcore.vocabulary.commands import (
     Set,
 )
 from raftcore.vocabulary.custom_rule import CustomCommand
-from raftcore.vocabulary.errors import CommandError, ConfigError
 from raftcore.vocabulary.validation import as_ordered_list, check_command
 from raftcore.vocabulary.values import BRACKETS, as_string, encode_value, is_string
 

@@ -16,8 +16,11 @@ from functools import lru_cache, partial
 
 import msgspec
 
+from raftcore._support.reprs import short_repr
 from raftcore.statemachine.command_text import ABSENT, encode_word, format_command, format_word
-from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.commands import (
+    Command,
+)
 from raftcore.vocabulary.values import as_string, is_string
 
 LONGEST_KEY = 80
@@ -184,3 +187,8 @@ def _keep_order(text: str) -> str:
     if text.isascii():
         return text
     return _RIGHT_TO_LEFT.sub("\\g<0>\N{LEFT-TO-RIGHT MARK}", text)
+
+
+def short_command(command: Command) -> str:
+    """The command as one types it, cut off if it is long."""
+    return short_repr(whole_command_text(command), show=str)

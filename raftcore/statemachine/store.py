@@ -8,9 +8,9 @@ from collections.abc import Iterator, Mapping, MutableMapping
 from typing import Any
 
 from raftcore._support.reprs import short_repr
+from raftcore.errors import CommandError
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import MAX_KEY_BYTES, Changes, size_bytes
-from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.values import as_json_value, decode_value, encode_value, text_key
 
 

@@ -16,6 +16,7 @@ The files are `wal.1`, `wal.2`, …, and the number in a file's name is its gene
 from collections.abc import Callable
 from functools import partial
 
+from raftcore.errors import CorruptLogError
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal_format import (
     Damage,
@@ -24,7 +25,6 @@ from raftcore.storage.wal_format import (
     file_name,
     newest_complete_file,
 )
-from raftcore.vocabulary.errors import CorruptLogError
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffix
 
 

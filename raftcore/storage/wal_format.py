@@ -69,7 +69,7 @@ from zlib import crc32
 import msgspec
 from msgspec import Struct
 
-from raftcore.vocabulary.errors import UNREADABLE
+from raftcore.errors import UNREADABLE
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, Record, Snapshot
 

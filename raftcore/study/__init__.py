@@ -9,6 +9,7 @@ each paper: `raft_paper`, `thesis`, `refloated`, `lease_guard` and `partial_conn
 The module `etcd` has our measurements of a real cluster.
 """
 
+from raftcore.arguments.public import public_module
 from raftcore.study.campaign import campaign
 from raftcore.study.load_trial import under_load
 from raftcore.study.measures import (
@@ -29,7 +30,6 @@ from raftcore.study.networks import (
 )
 from raftcore.study.parameters import draws, grid
 from raftcore.study.published import compare
-from raftcore.vocabulary.public import public_module
 from raftcore.workers import LocalProcesses, WorkerLostError
 
 __all__ = [

@@ -7,7 +7,7 @@ member had its own network namespace. TCP was real, and `tc tbf` limited what ea
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from raftcore.vocabulary.public import public_function, public_module
+from raftcore.arguments.public import public_function, public_module
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -13,7 +13,8 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.arguments.public import public_function, public_module
+from raftcore.cluster.api.cluster import Cluster, simulation_of
 from raftcore.consensus import replication
 from raftcore.consensus.extensions import reads
 from raftcore.consensus.rule_table import Rules
@@ -25,7 +26,6 @@ from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, RequestVote
-from raftcore.vocabulary.public import public_function, public_module
 
 __all__ = ["LEASE_GUARD", "LEASE_MS", "METHODS", "answered", "lose_leader"]
 

@@ -10,10 +10,10 @@ from statistics import NormalDist
 from typing import Any
 
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.public import public_function
+from raftcore.arguments.scalars import LONGEST_MS, as_float, check_positive
+from raftcore.errors import ConfigError
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scalars import LONGEST_MS, as_float, check_positive
 
 STEPS = 200
 

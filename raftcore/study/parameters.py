@@ -8,10 +8,10 @@ from random import Random
 from typing import Any, TypeAlias
 
 from raftcore._support.reprs import short_repr
-from raftcore.user_code.node_plugin import is_node_type, plugin_of
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count
+from raftcore.arguments.public import public_function
+from raftcore.arguments.scalars import as_bool, as_float, as_int, check_count
+from raftcore.errors import ConfigError
+from raftcore.user_code.common.node_plugin import is_node_type, plugin_of
 from raftcore.vocabulary.validation import as_ordered_list
 
 Value: TypeAlias = bool | int | float | str | None

@@ -11,7 +11,7 @@ import pyarrow.parquet as pq
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import shortened
-from raftcore.vocabulary.errors import FileError
+from raftcore.errors import FileError
 
 
 def write_parquet(file: Path, rows: pa.Table) -> None:

@@ -10,11 +10,11 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.arguments.public import public_function, public_module
+from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.errors import ConfigError
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.public import public_function, public_module
 
 __all__ = ["FAILURES", "lose_links"]
 

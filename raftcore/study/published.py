@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.public import public_function
+from raftcore.arguments.public import public_function
+from raftcore.errors import ConfigError
 from raftcore.vocabulary.validation import as_list
 
 if TYPE_CHECKING:

@@ -11,11 +11,14 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.loopback_transport import quantile_at
+from raftcore.arguments.public import public_function, public_module
+from raftcore.arguments.scalars import check_range
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.network.loopback_transport import quantile_at
 from raftcore.consensus.replication import handle_append_entries_reply
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.errors import ConfigError, ControlError
 from raftcore.study.measures import recording_of
 from raftcore.study.parameters import Value
 from raftcore.study.published import lines_from
@@ -24,12 +27,9 @@ from raftcore.user_code.rulebook import AnyNode
 from raftcore.vocabulary.actions import Crash, StartNemesis
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
-from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.initial_logs import FIGURE_7, AnyLogs, count_servers
 from raftcore.vocabulary.messages import AppendEntriesReply
-from raftcore.vocabulary.public import public_function, public_module
 from raftcore.vocabulary.regions import distance_ms
-from raftcore.vocabulary.scalars import check_range
 
 __all__ = [
     "ALL_CAN_WIN",

@@ -4,7 +4,9 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.arguments.public import public_function, public_module
+from raftcore.arguments.scalars import check_range
+from raftcore.cluster.api.cluster import Cluster, simulation_of
 from raftcore.consensus import election
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
@@ -18,8 +20,6 @@ from raftcore.vocabulary.basic_types import CANDIDATE
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import RequestVote
-from raftcore.vocabulary.public import public_function, public_module
-from raftcore.vocabulary.scalars import check_range
 
 __all__ = ["AUTHORS_TIMERS", "REFLOATED", "TIMERS", "elect_leader", "election_time"]
 

@@ -23,11 +23,11 @@ from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr
 from raftcore._support.stopwatch import Stopwatch
 from raftcore._version import __version__
+from raftcore.errors import ConfigError, FileError
 from raftcore.study.parameters import Value
 from raftcore.study.part_files import concat_tables, read_parquet, read_schema, write_parquet
 from raftcore.study.source_hashes import first_change
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row, nan_as_none
-from raftcore.vocabulary.errors import ConfigError, FileError
 
 ROWS_PER_PART = 65_536
 PART_S = 5.0

@@ -9,7 +9,7 @@ from enum import Enum
 
 from raftcore.study.fingerprint import fingerprint, used_values
 from raftcore.study.parameters import Named, Point, arguments, labels
-from raftcore.user_code.node_plugin import is_node_type
+from raftcore.user_code.common.node_plugin import is_node_type
 
 
 def hash_sources(

@@ -7,9 +7,9 @@ latency of 0.1 is a tenth of the range.
 from math import comb, inf
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.public import public_function, public_module
-from raftcore.vocabulary.scalars import as_float, check_count
+from raftcore.arguments.public import public_function, public_module
+from raftcore.arguments.scalars import as_float, check_count
+from raftcore.errors import ConfigError
 
 __all__ = ["earliest_timeout", "expected_downtime", "split_vote_rate"]
 

@@ -17,10 +17,10 @@ from msgspec.structs import replace
 from raftcore._support.reprs import short_repr
 from raftcore._support.source_lines import is_user_code, line_of, user_frame
 from raftcore._support.stopwatch import Stopwatch
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.errors import ConfigError, ControlError, RaftLabError, RuleError
 from raftcore.study.parameters import Point, Value, arguments, check_value
-from raftcore.user_code.timeout import limited
-from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, RuleError
+from raftcore.user_code.common.timeout import limited
 from raftcore.workers import unpack
 
 Run: TypeAlias = Callable[..., Cluster]

@@ -8,11 +8,11 @@ from collections.abc import Sequence
 from msgspec import Struct
 
 from raftcore._support.reprs import summary
+from raftcore.arguments.public import public_function
 from raftcore.trace.identity import is_behaviour, is_same_event
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.public import public_function
 
 BATCH_EVENTS = 4_096
 """Events are compared in batches, so that a long recording is never decoded all at once."""

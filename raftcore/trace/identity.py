@@ -14,10 +14,10 @@ from operator import attrgetter
 from msgspec import Struct
 from msgspec.structs import fields, replace
 
+from raftcore.formats.migrations.scenarios import CLIENTS_IN_1_X, PINNED_SETTINGS
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import extension_messages, messages
 from raftcore.vocabulary.actions import StartWorkload
-from raftcore.vocabulary.migrations.scenarios import CLIENTS_IN_1_X, PINNED_SETTINGS
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import Reason
 

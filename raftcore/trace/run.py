@@ -3,15 +3,15 @@
 from typing import Protocol
 
 from raftcore._support.reprs import short_repr
+from raftcore.errors import ConfigError
+from raftcore.formats.scenario import Scenario
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import NodeStarted, RecognitionStarted
-from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.step_rules import OBSERVABLE_RULES
 
 
@@ -41,11 +41,11 @@ class Run(Protocol):
     def view(self) -> ClusterView: ...
 
 
-def known_in(run: Run) -> Facts:
+def known_in(run: Run) -> Known:
     """What the lab knows about every server of this run, even before they have started."""
     if not any(custom.rule == NODE for custom in run.scenario.rules):
-        return Facts.ALL
-    return min(run.trace.view().known, Facts.FIGURE_2)
+        return Known.ALL
+    return min(run.trace.view().known, Known.FIGURE_2)
 
 
 def observed_rules_in(run: Run) -> tuple[str, ...]:
@@ -56,7 +56,7 @@ def observed_rules_in(run: Run) -> tuple[str, ...]:
     """
     rules_by_server: dict[ServerId, tuple[str, ...]] = {}
     for event in run.trace[: run.trace.position_at(0)]:
-        if type(event) is NodeStarted and event.known is Facts.OUTCOMES:
+        if type(event) is NodeStarted and event.known is Known.OUTCOMES:
             rules_by_server[event.server] = ()
         elif type(event) is RecognitionStarted:
             rules_by_server[event.server] = event.rules

@@ -16,10 +16,10 @@ from msgspec.structs import replace
 from raftcore._support.source_lines import definition_place
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.user_code.errors import rule_title
-from raftcore.user_code.inferred_events import reported_state
-from raftcore.user_code.node_plugin import NodeStep
+from raftcore.user_code.common.errors import rule_title
+from raftcore.user_code.common.node_plugin import NodeStep
 from raftcore.user_code.rulebook import Rulebook
+from raftcore.user_code.rules.inferred_events import reported_state
 
 NONDETERMINISTIC = "Nondeterministic rule"
 """The name of this problem in hunts and in the model checker."""

@@ -1,1 +1,1 @@
-"""Shared data types: messages, commands, configurations, actions, events and errors."""
+"""The value types that all packages share, such as messages, commands, actions and events."""

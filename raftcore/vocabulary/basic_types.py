@@ -22,9 +22,6 @@ def is_client_name(name: object) -> bool:
 _SERVER = re.compile(r"S[1-9][0-9]{0,3}")
 _CLIENT = re.compile(r"C[1-9][0-9]{0,3}")
 
-EVERY_SERVER = "*"
-"""Stands for all servers in an argument."""
-
 FIRST_WORKLOAD_CLIENT = 101
 """A workload's clients start at C101, so that a user's commands don't queue behind theirs."""
 

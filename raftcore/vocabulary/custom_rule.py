@@ -5,8 +5,8 @@ from keyword import iskeyword
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
+from raftcore.errors import ConfigError
 from raftcore.vocabulary.basic_types import ServerId, is_server_name
-from raftcore.vocabulary.errors import ConfigError
 
 COLON = ":"  # between a rule's module and its name
 LONGEST_NAME = 500

@@ -4,8 +4,8 @@ from msgspec import Struct
 from msgspec.structs import force_setattr
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import LONGEST_MS, as_float, check_bool, int_argument
+from raftcore.arguments.scalars import LONGEST_MS, as_float, check_bool, int_argument
+from raftcore.errors import ConfigError
 
 
 class DiskState(Struct, frozen=True):

@@ -25,7 +25,7 @@ from raftcore.vocabulary.basic_types import (
 from raftcore.vocabulary.commands import Changes, Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.facts import Facts, known_of_node
+from raftcore.vocabulary.known import Known, known_of_node
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry, Message
@@ -334,7 +334,7 @@ class NodeStarted(ServerEvent, frozen=True, gc=False, tag=True, omit_defaults=Tr
     is_opaque: bool = False
 
     @property
-    def known(self) -> Facts:
+    def known(self) -> Known:
         """What the trace tells about this server."""
         return known_of_node(self.is_opaque)
 

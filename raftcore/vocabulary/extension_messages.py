@@ -7,8 +7,8 @@ A leader numbers its rounds of heartbeats. `round` is that number, and a reply r
 
 from typing import TypeAlias
 
+from raftcore.arguments.keywords import Replaceable
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.keywords import Replaceable
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 

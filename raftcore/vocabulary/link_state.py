@@ -4,8 +4,8 @@ from msgspec import Struct
 from msgspec.structs import force_setattr
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import as_bool, check_delay, check_probability
+from raftcore.arguments.scalars import as_bool, check_delay, check_probability
+from raftcore.errors import ConfigError
 
 
 class Link(Struct, frozen=True):

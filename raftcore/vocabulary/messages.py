@@ -18,10 +18,10 @@ from typing import Any, TypeAlias, final
 
 from msgspec import Struct
 
+from raftcore.arguments.keywords import Replaceable
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import VERBS, Command
 from raftcore.vocabulary.extension_messages import ExtensionRpc, InstallSnapshotReply, PreVoteReply
-from raftcore.vocabulary.keywords import Replaceable
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 

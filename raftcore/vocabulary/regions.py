@@ -10,7 +10,10 @@ from typing import Any, Protocol, TypeAlias
 
 from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.advice import similar_names
+from raftcore.arguments.advice import similar_names
+from raftcore.arguments.scalars import as_float
+from raftcore.arguments.server_names import plain_name
+from raftcore.errors import ConfigError
 from raftcore.vocabulary.basic_types import (
     FIRST_WORKLOAD_CLIENT,
     Address,
@@ -19,10 +22,7 @@ from raftcore.vocabulary.basic_types import (
     is_client_name,
     is_server_name,
 )
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.scalars import as_float
-from raftcore.vocabulary.server_names import plain_name
 
 Regions: TypeAlias = tuple[tuple[str, tuple[Address, ...]], ...]
 RoundTrips: TypeAlias = tuple[tuple[tuple[str, str], float], ...]

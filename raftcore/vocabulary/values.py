@@ -24,10 +24,10 @@ from typing import Any
 import msgspec
 
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.read_only import ReadOnlyDict, ReadOnlyList
+from raftcore.arguments.scalars import as_bool, as_float, as_int
+from raftcore.errors import UNREADABLE, CommandError
 from raftcore.vocabulary.commands import MAX_VALUE_BYTES, size_bytes
-from raftcore.vocabulary.errors import UNREADABLE, CommandError
-from raftcore.vocabulary.read_only import ReadOnlyDict, ReadOnlyList
-from raftcore.vocabulary.scalars import as_bool, as_float, as_int
 
 MAX_DEPTH = 50
 """How deeply lists and dicts may be nested. Python's own limit depends on the caller's stack."""

@@ -10,8 +10,8 @@ from math import ceil
 from pathlib import Path
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import int_argument
+from raftcore.arguments.scalars import int_argument
+from raftcore.errors import ConfigError
 
 OWN_CGROUPS = Path("/proc/self/cgroup")
 CGROUPS = Path("/sys/fs/cgroup")

@@ -10,7 +10,7 @@ from functools import partial
 from threading import Lock
 
 from raftcore._support.reprs import summary
-from raftcore.vocabulary.public import public_class
+from raftcore.arguments.public import public_class
 from raftcore.workers.cores import count_cores
 from raftcore.workers.process import Worker
 

@@ -18,7 +18,7 @@ from msgspec import StructMeta
 from raftcore._support.lazy_imports import imported_value, is_lazy_import, run_lazy_imports
 from raftcore._support.signatures import hints_of, signature_of
 from raftcore._support.source_lines import is_user_function, is_user_module
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 from raftcore.workers.named_objects import reduce_named
 
 GENERATORS = {"random": "_inst", "numpy.random.mtrand": "_rand"}

@@ -9,8 +9,8 @@ from threading import Lock
 import pytest
 
 from raftcore._support.copying import copy_state
+from raftcore.arguments.public import public_function
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.public import public_function
 
 
 class Holder:

@@ -9,8 +9,8 @@ import pytest
 
 from raftcore import Cluster, Recording, checks
 from raftcore.checks import history, why_pending
-from raftcore.cluster.run_switching import switch_run
-from raftcore.vocabulary.errors import ClientNotFound
+from raftcore.cluster.control.run_switching import switch_run
+from raftcore.errors import ClientNotFound
 from raftcore.vocabulary.events import MessageDropped
 
 FUNCTIONS = [name for name in checks.__all__ if inspect.isfunction(getattr(checks, name))]

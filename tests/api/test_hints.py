@@ -11,9 +11,9 @@ import pytest
 import raftcore
 import widgets
 from raftcore import Cluster, Config, ConfigError, Rules, Store, checks, study
+from raftcore.arguments.hints import HINTS, MAIN_NAMES, NEIGHBOURS
+from raftcore.arguments.read_only import WRITING_METHODS
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.vocabulary.hints import HINTS, MAIN_NAMES, NEIGHBOURS
-from raftcore.vocabulary.read_only import WRITING_METHODS
 from widgets import figures
 
 OWNERS = [owner for owner in HINTS if owner]

@@ -11,7 +11,7 @@ import pytest
 from helpers.in_memory_source import InMemorySource
 from helpers.recorded_runs import run_of
 
-from raftcore import Cluster, Config, Rules
+from raftcore import Cluster, Config, Rules, errors
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus import election
 from raftcore.fuzz import hunt, silent
@@ -19,7 +19,6 @@ from raftcore.fuzz.runner import run_seed
 from raftcore.modelcheck import Bounds, ModelPath, explore
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
-from raftcore.vocabulary import errors
 from widgets import Lab, ModelExplorer, Ring
 
 VOTE_TWICE = PLANTED_BUGS["2"]

@@ -25,7 +25,7 @@ from helpers.public_modules import (
 )
 
 from raftcore._support.lab_files import LABS
-from raftcore.vocabulary.public import public_members
+from raftcore.arguments.public import public_members
 
 IMPORT = re.compile(r"\bfrom ((?:raftcore|widgets)[\w.]*) import (?:\(([^)]*)\)|([\w, ]+))")
 PLAIN_IMPORT = re.compile(r"^\s*import ((?:raftcore|widgets)[\w.]*)", re.MULTILINE)

@@ -11,10 +11,10 @@ from helpers.public_modules import OURS, public_values
 
 from raftcore import Config, Recording, Rulebook, RuleError, Scenario, Store
 from raftcore._support.lab_files import LABS
+from raftcore.arguments.public import public_members
 from raftcore.conformance import ScenarioResult
 from raftcore.consensus import NodeState, RaftNode
 from raftcore.course import Report
-from raftcore.vocabulary.public import public_members
 
 OTHER_WORDS = {
     "ClientOperation": {"answered_by", "value"},

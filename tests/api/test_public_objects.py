@@ -21,9 +21,9 @@ import raftcore
 import widgets
 from raftcore import Cluster, Config, ConfigError, RaftLabError, Scenario
 from raftcore.actions import StartWorkload, Submit
+from raftcore.arguments.public import public_class
 from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.nodes import Node, Program
-from raftcore.vocabulary.public import public_class
 from widgets.views.base import View
 
 VIEWS = [

@@ -21,7 +21,7 @@ from helpers.public_interface import (
 from helpers.records import read_record, write_record
 
 from raftcore import Cluster
-from raftcore.vocabulary.public import public_members
+from raftcore.arguments.public import public_members
 from widgets import LivePlot
 
 RECORD = Path(__file__).with_name("released_interface.txt")

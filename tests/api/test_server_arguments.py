@@ -20,7 +20,7 @@ from helpers.public_modules import PUBLIC, RETURNED, resolve
 
 from raftcore import Cluster, Rules, Scenario
 from raftcore.actions import Crash, Partition, SetTimers
-from raftcore.vocabulary.public import public_members
+from raftcore.arguments.public import public_members
 
 # Code that runs inside a server has no cluster, and the checks make the violations.
 NOT_CALLED_WITH_SERVERS = (

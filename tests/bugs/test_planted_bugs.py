@@ -8,12 +8,12 @@ from helpers.paths import ROOT
 from raftcore import Cluster, Config, Scenario
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks.liveness.convergence import why_not_converged
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached
 from raftcore.fuzz.runner import run_seed
 from raftcore.fuzz.runs.guided_run import GuidedRun
 from raftcore.staging import MANUAL_ELECTIONS
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.errors import ConditionNotReached
 
 CATALOGUE = ROOT / "docs" / "use" / "reference" / "planted_bugs.md"
 

@@ -13,8 +13,8 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.leases import LeasePolicy
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import AnyRules
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.api.cluster import AnyRules
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.runner import replay
 from raftcore.recording import Recording

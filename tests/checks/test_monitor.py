@@ -10,12 +10,12 @@ from raftcore import Cluster, Config, Rules
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.checks.monitor import MAX_VIOLATIONS_PER_PROPERTY, Monitor, check_trace
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ControlError
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER
 from raftcore.vocabulary.commands import Get, ReadMode, Set
-from raftcore.vocabulary.errors import ControlError
 
 VOTES_TWICE = Rules(answer_request_vote=vote_twice)
 

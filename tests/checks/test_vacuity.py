@@ -8,9 +8,9 @@ from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.vacuity import exercised
+from raftcore.errors import ControlError, RuleError
 from raftcore.fuzz import FaultMix, hunt
 from raftcore.fuzz.runner import run_seed
-from raftcore.vocabulary.errors import ControlError, RuleError
 
 
 def test_the_premise_of_each_property_is_a_situation() -> None:

@@ -10,10 +10,11 @@ from typing import Any
 import pytest
 
 from raftcore import Cluster, RequestVote
-from raftcore.cluster import cluster_checks, savepoints, simulation
-from raftcore.cluster.clock import VirtualClock
-from raftcore.cluster.loopback_transport import LoopbackTransport
-from raftcore.cluster.uplink import Uplink
+from raftcore.cluster.engine import cluster_checks, simulation
+from raftcore.cluster.network.clock import VirtualClock
+from raftcore.cluster.network.loopback_transport import LoopbackTransport
+from raftcore.cluster.network.uplink import Uplink
+from raftcore.cluster.state import savepoints
 from raftcore.vocabulary.link_state import Link
 
 

@@ -5,7 +5,7 @@ election timers run out.
 from functools import cache
 
 from raftcore import Cluster, Config
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.messages import AppendEntries

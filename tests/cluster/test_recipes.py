@@ -6,7 +6,7 @@ import pytest
 from helpers.raft_network import terms_of
 
 from raftcore import Cluster, Config, Role
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import Reason
 from raftcore.recipes import RECIPES
 from raftcore.staging import by_hand

@@ -8,9 +8,9 @@ from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
 from raftcore.conformance import check_node, suite
+from raftcore.errors import ConfigError
 from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.shrinking import shrink
-from raftcore.vocabulary.errors import ConfigError
 
 
 def results_of(node, only, cores=1, **options):

@@ -12,7 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import leader_state as leaders_state
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.state import STATE_FIELDS, NodeState

@@ -3,7 +3,7 @@
 from helpers.raft_network import NO_GUARD, network_led_by_s1, objection, outcomes, three_of
 
 from raftcore import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus.extensions.membership import MAX_CATCH_UP_ROUNDS, MAX_TIMEOUTS_PER_ROUND
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.vocabulary.basic_types import FOLLOWER

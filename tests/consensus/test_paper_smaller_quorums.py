@@ -5,7 +5,7 @@ servers proceed at once.
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
 from raftcore import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus.node_io import ProposeConfChange
 from raftcore.vocabulary.events import Committed, ConfigurationChanged
 from raftcore.vocabulary.membership import Configuration

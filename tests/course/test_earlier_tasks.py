@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from raftcore import ControlError, Recording, diff
 from raftcore.course import QUESTIONS, score, verify
-from raftcore.course.classroom.homework import grade_question, run_file
+from raftcore.course.classroom.common.homework import grade_question, run_file
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.saved_answers import load_answers
 from raftcore.course.student_seed import student_seed

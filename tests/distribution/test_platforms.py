@@ -13,7 +13,7 @@ from helpers.product_code import called_name, files_with
 
 from raftcore import Cluster
 from raftcore.cli.main import main
-from raftcore.course.classroom.lab_archive import how_to_start
+from raftcore.course.classroom.teacher.lab_archive import how_to_start
 from raftcore.study import networks
 
 INEXACT = re.compile(r"(log|exp)(2|10|1p|m1)?|pow|a?(sin|cos|tan)h?|erfc?|\w+variate|gauss|\w*cdf")
@@ -31,7 +31,7 @@ def is_inexact(node: ast.AST) -> bool:
 
 def test_no_inexact_function_reaches_a_trace():
     assert files_with(is_inexact, "raftcore") == {
-        "raftcore/cluster/simulation.py",  # a power of an integer
+        "raftcore/cluster/engine/simulation.py",  # a power of an integer
         "raftcore/course/grading/recorded_calls.py",  # powers of 1.5, which are exact
         "raftcore/study/networks.py",  # rounded to a few digits
         "raftcore/study/thesis.py",  # a formula to compare with

@@ -12,7 +12,7 @@ from helpers.paths import ROOT
 from raftcore import Cluster, Role
 from raftcore._support.lab_files import LABS, is_for_students
 from raftcore.checks import Fate, can_win, entry_fate
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed, MessageSent
 from raftcore.vocabulary.messages import RequestVoteReply

@@ -7,9 +7,9 @@ from helpers.trace_builder import no_op
 from helpers.view_builders import cluster_view, server
 
 from raftcore import Cluster, Config, Role
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConfigError, ServerNotFound
 from raftcore.explain import why_not_committed
-from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import Restarted
 from raftcore.vocabulary.membership import Configuration
 

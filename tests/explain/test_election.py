@@ -7,7 +7,7 @@ from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Role, Rules
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.explain import why_no_leader
 from raftcore.explain.election import first_election_timeout
 from raftcore.trace.view import ClusterView

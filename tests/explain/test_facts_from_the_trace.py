@@ -14,9 +14,9 @@ from helpers.random_faults import possible_actions, repair
 from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.checks import why_no_leader, why_not_committed, why_pending
 from raftcore.consensus.state import NodeState
+from raftcore.errors import ControlError
 from raftcore.staging import led_by_s1
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
 from raftcore.vocabulary.messages import (
     RequestVote,

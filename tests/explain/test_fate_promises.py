@@ -16,6 +16,7 @@ from helpers.seeds import seeds
 
 from raftcore import Cluster, by_hand
 from raftcore.checks import Fate, can_win, committed_as, entry_fate, fate_text
+from raftcore.errors import ConditionNotReached
 from raftcore.explain.connectivity import has_enough_support
 from raftcore.fuzz.runs.guided_run import run_type_of
 from raftcore.trace.fold import apply_event
@@ -23,7 +24,6 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
-from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.quorum import is_quorum
 

@@ -18,11 +18,11 @@ from raftcore.checks import (
     why_no_leader,
     why_not_committed,
 )
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus.election import start_leading
 from raftcore.consensus.state import NodeState
+from raftcore.errors import ConfigError, ServerNotFound
 from raftcore.staging import NO_TIMEOUTS, by_hand, led_by_s1
-from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
 
 # ---- Figure 8

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from raftcore import Role
 from raftcore._support.persistent_map import Map
+from raftcore.errors import ClientNotFound, ConfigError
 from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.explain.connectivity import majority_needed
 from raftcore.explain.election import first_election_timeout
@@ -17,7 +18,6 @@ from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, OperationView, ProgressView, ServerView
 from raftcore.vocabulary.basic_types import REPLICATE
 from raftcore.vocabulary.commands import Get, OpenSession, ReadMode, Set
-from raftcore.vocabulary.errors import ClientNotFound, ConfigError
 from raftcore.vocabulary.events import (
     AppendRefused,
     Event,

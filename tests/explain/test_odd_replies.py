@@ -8,7 +8,7 @@ from wording.said import about_moments, moment_ends
 
 from raftcore import FIGURE_2, AppendEntriesReply, Cluster, RequestVoteReply, Rules
 from raftcore.checks import why_no_leader
-from raftcore.vocabulary.errors import RuleError
+from raftcore.errors import RuleError
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.reasons import Reason
 

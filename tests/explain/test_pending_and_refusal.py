@@ -13,14 +13,14 @@ from helpers.mentions import Mentions
 from helpers.recorded_runs import SEEDS, run_of
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import Reason
 from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.state import NodeState
+from raftcore.errors import ClientNotFound, ConfigError
 from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.trace.view import ClusterView, OperationView
 from raftcore.vocabulary.commands import LARGE_BYTES
-from raftcore.vocabulary.errors import ClientNotFound, ConfigError
 from raftcore.vocabulary.events import (
     AppendRefused,
     Crashed,

@@ -24,8 +24,8 @@ from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.checks import can_win, why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
+from raftcore.errors import ControlError
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import Event
 from widgets.text.cluster_status import cluster_status
 

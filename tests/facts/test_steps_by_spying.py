@@ -16,12 +16,12 @@ from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, Saved
+from raftcore.errors import ConfigError, ControlError, RuleError
 from raftcore.facts import bursts
 from raftcore.facts.steps import Timeout, step_at, step_behind
 from raftcore.nodes.adapter import NodeAdapter
 from raftcore.server import Server
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
 from raftcore.vocabulary.messages import ClientReply, RequestVoteReply, is_reply
 
 WRONG_RULES = [bug.rules for bug in PLANTED_BUGS.values() if bug.rules]

@@ -10,7 +10,7 @@ from helpers.random_faults import act_at_random, repair
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import election, replication
 from raftcore.facts.logs import has_entry, has_same_entry, holders, storers
 from raftcore.facts.outcomes import win_at

@@ -7,11 +7,11 @@ import pytest
 
 from raftcore import Rules
 from raftcore.actions import Submit
+from raftcore.errors import CommandError, ConfigError, RuleError
 from raftcore.fuzz import hunt, silent
 from raftcore.statemachine.command_text import format_command
 from raftcore.user_code.determinism import NONDETERMINISTIC
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.errors import CommandError, ConfigError, RuleError
 from raftcore.vocabulary.sessions import answer_repeated_command
 from tests.helpers.transfers import REQUESTS, SETUP, money_is_kept, transfer
 

@@ -22,13 +22,13 @@ from raftcore.consensus import election
 from raftcore.consensus.extensions import pre_vote
 from raftcore.consensus.state import NodeState
 from raftcore.course import Tutorial
+from raftcore.errors import ConfigError, RuleError
 from raftcore.fuzz import Counterexample, FaultMix, hunt, runner, silent
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.reports.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import replay
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import TimeOut
-from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 

@@ -1,7 +1,7 @@
 """The engine's own answer to a command."""
 
 from raftcore import Cluster
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.api.cluster import simulation_of
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.events import Completed
 

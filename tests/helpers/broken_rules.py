@@ -7,8 +7,8 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
+from raftcore.errors import RuleError
 from raftcore.fuzz.runs.random_run import RandomRun
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, RequestVote, RequestVoteReply
 from raftcore.vocabulary.reasons import Reason
 

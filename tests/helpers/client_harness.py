@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from raftcore import Config
-from raftcore.cluster.clock import VirtualClock
-from raftcore.cluster.sim_client import SimClient, SubmittedCommand
+from raftcore.cluster.clients.sim_client import SimClient, SubmittedCommand
+from raftcore.cluster.network.clock import VirtualClock
 from raftcore.vocabulary.commands import Command, Set
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope

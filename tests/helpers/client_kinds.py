@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from helpers.strategies import json_values, lookalikes
 from raftcore import Cluster, RaftLabError
-from raftcore.vocabulary.errors import CommandError
+from raftcore.errors import CommandError
 from raftcore.vocabulary.values import encode_value
 
 Program = Callable[[Any], Awaitable[None]]

@@ -1,7 +1,7 @@
 """Clusters that S1 leads, for tests of explanations."""
 
 from raftcore import Cluster, Config
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 
 PLAIN = Config(client_sessions=False)
 

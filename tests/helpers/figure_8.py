@@ -1,7 +1,7 @@
 """Figure 8 of the paper, played from (a)."""
 
 from raftcore import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.course.challenges.safety import ONE_BY_ONE
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.initial_logs import FIGURE_8_A

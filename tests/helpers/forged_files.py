@@ -9,10 +9,10 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
+from raftcore.errors import FileError
 from raftcore.recording import Recording
 from raftcore.recording.event_columns import STRING_COLUMNS
 from raftcore.recording.parquet_file import from_parquet, sealed
-from raftcore.vocabulary.errors import FileError
 
 
 def refused(path, data: bytes) -> str:

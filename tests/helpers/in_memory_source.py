@@ -1,9 +1,9 @@
 """A source for recordings of traces that a test has written or edited."""
 
+from raftcore.formats.scenario import Scenario
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Created
-from raftcore.vocabulary.scenario import Scenario
 
 
 class InMemorySource:

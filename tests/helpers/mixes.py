@@ -9,15 +9,15 @@ from random import Random
 
 from raftcore import Cluster, Config, RuleError, Rules
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.vocabulary.actions import ACTION_TYPES, FAULT_KINDS, method_name
-from raftcore.vocabulary.commands import ReadMode
-from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import (
+from raftcore.errors import (
     CommandFailedError,
     ConditionNotReached,
     ConfigError,
     ControlError,
 )
+from raftcore.vocabulary.actions import ACTION_TYPES, FAULT_KINDS, method_name
+from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
 
 

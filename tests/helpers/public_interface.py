@@ -7,13 +7,13 @@ from inspect import Signature
 from typing import Any
 
 from helpers.public_modules import OURS, RETURNED, public_values
+from raftcore.arguments.public import public_members
 from raftcore.cli.main import _lab_parser, _live_parser
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.persistent_state import Session
-from raftcore.vocabulary.public import public_members
 
 RULE_OBJECTS = {
     "me.log": Log,

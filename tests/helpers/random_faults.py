@@ -5,7 +5,7 @@ from contextlib import suppress
 from random import Random
 
 from raftcore import Cluster
-from raftcore.vocabulary.errors import ControlError
+from raftcore.errors import ControlError
 
 
 def restart_during_own_removal(cluster: Cluster, leader: str) -> None:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from raftcore.cluster.cluster import AnyRules
+from raftcore.cluster.api.cluster import AnyRules
 from raftcore.fuzz.reports.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed, with_long_timeout
 from raftcore.user_code.rulebook import AnyNode, Rulebook

@@ -7,7 +7,7 @@ from math import inf
 from typing import Any
 from unittest.mock import patch
 
-from raftcore.cluster.loopback_transport import LoopbackTransport
+from raftcore.cluster.network.loopback_transport import LoopbackTransport
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import Ready
 from raftcore.consensus.state import NodeState

@@ -1,7 +1,7 @@
 """Six runs with real data, all of which must be readable on the screen."""
 
 from raftcore import Cluster, Config
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.staging import RECIPE_SEED
 
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable
 from random import Random
 
 from helpers.raft_network import FIGURE_2_CONFIG
-from raftcore.cluster.clock import VirtualClock
+from raftcore.cluster.network.clock import VirtualClock
 from raftcore.consensus.rule_table import Rules
 from raftcore.modelcheck.canonical import recovered
 from raftcore.server import Server

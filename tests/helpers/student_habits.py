@@ -5,7 +5,7 @@ from typing import Any
 
 from solutions.exercises import IMPORTS, sources, with_lines
 
-from raftcore.course.classroom.assignment_notebooks import new_cell
+from raftcore.course.classroom.teacher.assignment_notebooks import new_cell
 
 RULE = "answer_request_vote"
 

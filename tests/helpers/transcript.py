@@ -13,12 +13,12 @@ from helpers.transcript_format import Letter, describe_event, describe_messages,
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus.node_io import DeadlineReached, ProposeConfChange, ProposeTransfer
 from raftcore.consensus.rule_table import Rules
+from raftcore.formats.scenario import SMALL_CLUSTER
 from raftcore.statemachine.command_text import parse_command
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.scenario import SMALL_CLUSTER
 
 OUTPUT = "  "
 """Begins each line of output. Every other line is a command, a comment or empty."""

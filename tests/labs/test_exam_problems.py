@@ -11,7 +11,7 @@ from helpers.student import Student
 from raftcore import AppendEntries, Cluster
 from raftcore.checks import Fate, can_win, entry_fate
 from raftcore.course import can_arise
-from raftcore.fuzz.reports.terms.chapter import LINE_WIDTH
+from raftcore.told_runs.chapter import LINE_WIDTH
 from raftcore.vocabulary.events import EntriesAppended, MessageSent
 
 ARISE, STORY, WINNERS, SAFE, REPAIR, *CHANGES, NEW_PROBLEM = code_cells("17_exam_problems.ipynb")

@@ -3,7 +3,7 @@
 import pytest
 from helpers.notebooks import cluster_of
 
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.vocabulary.commands import Set
 from widgets.views.commands.command_bar import splits
 

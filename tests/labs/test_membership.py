@@ -7,7 +7,7 @@ from helpers.notebooks import cluster_of, experiment
 from helpers.student import Student
 
 from raftcore import FIGURE_2, Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.trace.view import ClusterView
 from widgets.play.frame import Frame
 from widgets.views.log.log_grid import LogGrid

@@ -8,7 +8,7 @@ from helpers.notebooks import cluster_of, experiment, run_cell
 from helpers.student import Student, on_any_machine
 
 from raftcore import PRODUCTION, Cluster, Role
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import RoleChanged
 from raftcore.vocabulary.messages import AppendEntries

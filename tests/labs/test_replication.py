@@ -7,7 +7,7 @@ from helpers.student import Student, on_any_machine
 
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS
-from raftcore.vocabulary.errors import UnknownOutcomeError
+from raftcore.errors import UnknownOutcomeError
 from raftcore.vocabulary.events import Applied, Committed, Completed, EntriesAppended
 
 LAB = "02_replication.ipynb"

@@ -15,10 +15,10 @@ from IPython.display import display
 
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS, TOUR
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import RaftLabError
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.errors import RaftLabError
 from widgets import Lab
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.play.player_commands import handle_command

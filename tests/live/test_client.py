@@ -14,6 +14,7 @@ from helpers.waiting import run_async, wait_until
 
 from raftcore import UnknownOutcomeError
 from raftcore.checks.linearizability import Verdict, check
+from raftcore.errors import CommandError, ConfigError, ControlError, ServerNotFound
 from raftcore.live import LiveClient, LiveCluster, client
 from raftcore.live.client import execute
 from raftcore.live.cluster_file import DataDirectory, create_cluster
@@ -21,7 +22,6 @@ from raftcore.live.wire import Parcel, Refused, encode_frame
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, ServerNotFound
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.messages import ClientReply
 from raftcore.vocabulary.reasons import Reason

@@ -12,6 +12,7 @@ import numpy as np
 import pytest
 from helpers.waiting import wait_until
 
+from raftcore.errors import ConfigError, ControlError, FileError
 from raftcore.live import LiveCluster
 from raftcore.live.cluster_file import LONGEST_HEAD_BYTES, create_cluster, open_cluster
 from raftcore.live.os_disk import OsDisk
@@ -19,7 +20,6 @@ from raftcore.live.server_process import ServerProcess
 from raftcore.live.wire import MAX_FRAME_BYTES, Parcel, encode_frame
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError, ControlError, FileError
 from raftcore.vocabulary.messages import AppendEntries, Entry
 
 

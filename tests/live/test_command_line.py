@@ -15,9 +15,9 @@ from msgspec.structs import replace
 
 import raftcore.cli.main
 from raftcore.cli.main import main
+from raftcore.errors import ControlError
 from raftcore.live import LiveCluster, background_clients
 from raftcore.live.cluster_file import DEFAULTS, open_cluster
-from raftcore.vocabulary.errors import ControlError
 
 
 def run(cluster: LiveCluster, *words: str) -> int:

@@ -16,11 +16,11 @@ from helpers.samples import ALL_CASES
 from helpers.waiting import run_async, wait_until
 from msgspec.structs import replace
 
+from raftcore.errors import ControlError
 from raftcore.live import LiveClient, LiveCluster
 from raftcore.live.cluster_file import DEFAULTS
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.errors import ControlError
 
 ROUNDS = int(os.environ.get("LIVE_ROUNDS", "10" if ALL_CASES else "3"))
 

@@ -20,6 +20,7 @@ from helpers.latency_parts import check_latency_parts
 from helpers.paths import ROOT
 from helpers.waiting import run_async, wait_until
 
+from raftcore.errors import ConfigError, ControlError, DiskFullError, RaftLabError
 from raftcore.live import LiveClient, LiveCluster, live_cluster, trace_writer
 from raftcore.live.benchmark import syncs
 from raftcore.live.client import execute
@@ -29,7 +30,6 @@ from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConfigError, ControlError, DiskFullError, RaftLabError
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
 from raftcore.vocabulary.messages import AppendEntries, ClientRequest
 from raftcore.vocabulary.reasons import Reason

@@ -6,11 +6,11 @@ import pytest
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
+from raftcore.errors import ControlError
 from raftcore.live import LiveCluster
 from raftcore.recording import Recording
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Append
-from raftcore.vocabulary.errors import ControlError
 from widgets import Lab, PlaybackBar, Replay
 from widgets.page.html_export import page_html
 from widgets.play.player_commands import handle_command

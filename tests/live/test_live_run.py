@@ -10,6 +10,7 @@ from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from helpers.waiting import run_async
 from msgspec.structs import replace
 
+from raftcore.errors import ControlError, FileError
 from raftcore.live import LiveClient, LiveCluster, cluster_file
 from raftcore.live.cluster_file import create_cluster, start_clock
 from raftcore.live.live_run import LiveRun
@@ -17,7 +18,6 @@ from raftcore.live.real_clock import RealClock
 from raftcore.live.trace_merger import TraceMerger
 from raftcore.live.trace_writer import TraceWriter, encode_event
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ControlError, FileError
 from raftcore.vocabulary.events import (
     Committed,
     Crashed,

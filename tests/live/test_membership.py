@@ -9,12 +9,12 @@ from helpers.waiting import run_async, wait_until
 from raftcore.cli import live
 from raftcore.cli.main import main
 from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS
+from raftcore.errors import ControlError, ServerNotFound, UnknownOutcomeError
 from raftcore.live import LiveClient, LiveCluster
 from raftcore.live.client import execute
 from raftcore.live.wire import Status
 from raftcore.vocabulary.actions import TakeSnapshot, TransferLeadership
 from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.errors import ControlError, ServerNotFound, UnknownOutcomeError
 from raftcore.vocabulary.membership import Configuration
 from widgets import Lab
 from widgets.play.player_commands import handle_command

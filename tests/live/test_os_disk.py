@@ -8,11 +8,11 @@ from threading import Timer
 import pytest
 from helpers.waiting import LIMIT_S
 
+from raftcore.errors import ControlError, CorruptLogError, DiskFullError
 from raftcore.live import os_disk
 from raftcore.live.os_disk import OsDisk
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.errors import ControlError, CorruptLogError, DiskFullError
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import HardState, LogSuffix
 

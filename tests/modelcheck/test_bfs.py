@@ -15,13 +15,13 @@ from raftcore.checks import state_invariants as checks_state_invariants
 from raftcore.checks.monitor import check_trace
 from raftcore.consensus import election, replication
 from raftcore.consensus.state import NodeState
+from raftcore.errors import ConfigError, ControlError, RuleError, UnknownOutcomeError
 from raftcore.modelcheck import Bounds, ModelPath, explore, server_state_checks
 from raftcore.modelcheck import bfs as module
 from raftcore.modelcheck.bounds import UNTIMED
 from raftcore.modelcheck.canonical import canonicalize
 from raftcore.server import Server
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, UnknownOutcomeError
 from raftcore.vocabulary.events import Synced
 from raftcore.vocabulary.messages import (
     AppendEntries,

@@ -4,8 +4,8 @@ import pytest
 
 from raftcore import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.errors import RuleError
 from raftcore.modelcheck import Bounds, explore
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntriesReply
 
 

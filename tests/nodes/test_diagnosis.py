@@ -9,12 +9,12 @@ from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster, Config, RuleError
 from raftcore.conformance import check_node, script
+from raftcore.errors import RUNAWAY
 from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.runner import run_and_check
 from raftcore.nodes import AppendEntries, RequestVote, RequestVoteReply, Role
 from raftcore.nodes.diagnosis.exchanges import opaque_tally
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.errors import RUNAWAY
 from raftcore.vocabulary.events import Departed, SnapshotInstalled
 from raftcore.vocabulary.step_rules import ProgressRule
 from widgets.page.html_export import page_html

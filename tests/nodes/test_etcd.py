@@ -6,9 +6,9 @@ from helpers.random_runs import random_runs
 from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster, Config, RuleError
+from raftcore.errors import UnknownRulesError
 from raftcore.nodes import Etcd, Role
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.errors import UnknownRulesError
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 MIXES = {

@@ -9,8 +9,8 @@ from helpers.mentions import Mentions
 from helpers.needs import needs_go
 
 from raftcore.conformance import check_node, script
+from raftcore.errors import RuleError
 from raftcore.nodes import MitRaft
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.step_rules import SafetyRule
 
 pytestmark = [pytest.mark.slow, needs_go]

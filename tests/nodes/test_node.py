@@ -23,10 +23,10 @@ from raftcore import (
     Scenario,
     ServerNotFound,
 )
+from raftcore.errors import UnknownRulesError
 from raftcore.nodes import AppendEntriesReply, InstallSnapshotReply, Snapshot
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Get
-from raftcore.vocabulary.errors import UnknownRulesError
 from widgets.play.message_meaning import repeat_key
 from widgets.text.messages import message_text
 

@@ -12,6 +12,7 @@ from raftcore.checks import why_no_leader, why_not_committed
 from raftcore.checks.causes import NO_LEADER
 from raftcore.checks.needs import unchecked_invariants
 from raftcore.checks.violation import Violation
+from raftcore.errors import ConfigError, RuleError
 from raftcore.fuzz import hunt
 from raftcore.fuzz.reports.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed
@@ -20,8 +21,7 @@ from raftcore.nodes import Opaque, Program, Snapshot
 from raftcore.nodes.diagnosis.causes import likely_cause
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from tests.helpers.mentions import Mentions
 from tests.helpers.opaque_raft import CommitsAlone, ForgetsItsLog, OpaqueRaft, VotesTwice
 
@@ -67,7 +67,7 @@ def test_snapshots_and_commands_survive_restarts_and_reach_a_follower():
     cluster.run_for(20)
     assert stores(cluster) == [{"x": "1", "y": "2"}] * 3
     assert cluster.client("C1").get("y") == 2
-    assert cluster.view.known is Facts.OUTCOMES
+    assert cluster.view.known is Known.OUTCOMES
     assert not cluster.violations
     assert cluster.fork(cluster.now_ms).trace.to_bytes() == cluster.trace.to_bytes()
 
@@ -118,7 +118,7 @@ def test_a_recording_has_labels_and_fields_and_removes_no_entries(tmp_path):
     cluster.recording.save(tmp_path / "run.parquet")
     run = Recording.load(tmp_path / "run.parquet")
     assert run.trace.to_bytes() == cluster.trace.to_bytes()
-    assert run.trace.view_at(100).known is Facts.OUTCOMES
+    assert run.trace.view_at(100).known is Known.OUTCOMES
     vote = run.messages.query("label == 'RequestVote reply'").iloc[0]
     assert (vote.term, json.loads(vote.fields)["vote_granted"]) == (1, True)
     assert run.messages.query("kind == 'ClientRequest'").label.isna().all()
@@ -128,13 +128,13 @@ def test_a_recording_has_labels_and_fields_and_removes_no_entries(tmp_path):
 
 
 def test_a_correct_one_raises_no_alarm_and_the_rest_is_not_checked():
-    counts = RunStatistics(Facts.OUTCOMES)
+    counts = RunStatistics(Known.OUTCOMES)
     for seed in range(8):
         counts.add(seed, run_seed(seed, Rulebook(node=OpaqueRaft)))
     assert not counts.failed
     for name, count in counts.properties.items():
         assert bool(count) != (name in counts.not_checked), name
-    unchecked = unchecked_invariants(Facts.OUTCOMES)
+    unchecked = unchecked_invariants(Known.OUTCOMES)
     assert {"Log Matching", "Vote Once", *unchecked} <= set(counts.not_checked)
     assert not counts.situations["entry replicated"]
     assert "not checked" in counts.summary("Consistency Check")

@@ -18,11 +18,11 @@ from helpers.waiting import LIMIT_S, wait_until
 from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster, ConfigError, RuleError
+from raftcore.errors import UnknownRulesError
 from raftcore.nodes import Program
 from raftcore.nodes.node import step_node
 from raftcore.nodes.protocol import ELECTION, Output
 from raftcore.nodes.wire import input_from_json, json_schema, output_from_json, validated_copy
-from raftcore.vocabulary.errors import UnknownRulesError
 from raftcore.vocabulary.events import NodeStarted, Printed
 
 STATE = (

@@ -13,7 +13,7 @@ from helpers.paths import ROOT
 from solutions.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, Cluster, Config, Role, RuleError
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.nodes import PySyncObj, pysyncobj
 
 pytestmark = needs_pysyncobj

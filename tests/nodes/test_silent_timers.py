@@ -4,7 +4,7 @@ import pytest
 from helpers.node_variants import BatchingRaft
 
 from raftcore import Cluster
-from raftcore.vocabulary.errors import ConditionNotReached
+from raftcore.errors import ConditionNotReached
 
 
 def test_a_step_and_a_wait_end_although_a_sole_server_only_ticks():

@@ -9,7 +9,7 @@ from promise.facts import Facts, lines, outcome, run_summary, summary
 from promise.runs import PRESETS, SETTINGS, common_names
 from promise.tables import ONLY_TYPES
 from raftcore import PRODUCTION, Cluster, Config, Recording
-from raftcore.course.classroom.course_file import load_course
+from raftcore.course.classroom.teacher.course_file import load_course
 
 NUMBERS = (-1, 0, 0.5, 1, 2, 1_000)
 

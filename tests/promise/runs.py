@@ -11,8 +11,8 @@ import raftcore
 from promise import application
 from promise.facts import Facts, lines, run_summary
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, RuleError, Scenario, actions
+from raftcore.arguments.public import public_members
 from raftcore.vocabulary.events import MessageSent
-from raftcore.vocabulary.public import public_members
 
 ACTIONS = """
     crash(leader); run_for(400); restart(leader)

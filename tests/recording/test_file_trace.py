@@ -9,7 +9,7 @@ import pyarrow as pa
 import pytest
 
 from raftcore import Cluster, Config
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.recording import file_trace
 from raftcore.recording.event_columns import EventEncoder, to_events
 from raftcore.recording.file_trace import KEPT_CHUNKS, DecodedEvents, FileTrace

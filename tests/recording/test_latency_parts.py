@@ -11,7 +11,7 @@ from solutions.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Recording
 
-KEPT_RECORDINGS = sorted(Path(__file__).parents[1].glob("cluster/written_by_*/*.parquet"))
+KEPT_RECORDINGS = sorted(Path(__file__).parents[1].glob("formats/written_by_*/*.parquet"))
 
 
 def test_a_run_with_loss_and_a_crash_has_all_parts_also_in_a_file(tmp_path: Path):

@@ -12,7 +12,7 @@ from helpers.in_memory_source import InMemorySource
 from helpers.recorded_runs import every_run, plain, run_of
 
 from raftcore import PRODUCTION, Cluster, Config, Role, Scenario
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.facts.outcomes import step_down_at
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES

@@ -21,13 +21,13 @@ from helpers.samples import sample
 
 from raftcore import Cluster, diff, recording
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.errors import FileError
 from raftcore.recording import Recording, incremental, parquet_file
 from raftcore.recording.event_columns import SCHEMA
 from raftcore.recording.parquet_file import from_parquet, sealed
 from raftcore.recording.table_schemas import TABLES
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Crash
-from raftcore.vocabulary.errors import FileError
 from raftcore.vocabulary.events import SnapshotInstalled
 
 

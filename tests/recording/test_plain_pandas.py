@@ -14,8 +14,8 @@ from helpers.samples import sample
 
 from raftcore import Cluster, Config, Recording
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.errors import ConfigError
 from raftcore.recording.table_schemas import KEYS, TABLES
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Committed
 from raftcore.vocabulary.values import decode_value
 

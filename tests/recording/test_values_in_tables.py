@@ -13,7 +13,7 @@ from helpers.recorded_runs import plain
 from helpers.samples import sample
 
 from raftcore import Cluster, Recording, Refused
-from raftcore.vocabulary.errors import WrongTypeError
+from raftcore.errors import WrongTypeError
 from raftcore.vocabulary.values import decode_value
 from widgets import LivePlot
 

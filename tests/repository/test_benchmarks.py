@@ -80,7 +80,7 @@ def test_a_commit_that_allows_only_nine_servers_skips_the_large_cluster(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
     probe = """
-from raftcore.vocabulary import scenario
+from raftcore.formats import scenario
 scenario.MAX_SERVERS = 9  # as in 1.4.0
 from tools.bench.core import large_cluster
 """

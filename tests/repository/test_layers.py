@@ -28,7 +28,8 @@ def imported_by(path: Path) -> Iterator[str]:
 @pytest.mark.parametrize("path", CONSENSUS, ids=lambda path: path.name)
 def test_consensus_uses_only_the_vocabulary_the_standard_library_and_msgspec(path):
     support = ("raftcore._support.reprs", "raftcore._support.signatures")
-    allowed = ("raftcore.consensus", "raftcore.vocabulary", *support, "msgspec")
+    below = ("raftcore.vocabulary", "raftcore.arguments", "raftcore.errors", *support)
+    allowed = ("raftcore.consensus", *below, "msgspec")
     strangers = [
         name
         for name in imported_by(path)

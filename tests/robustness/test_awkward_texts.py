@@ -28,12 +28,12 @@ from nbconvert.filters import markdown2html
 from raftcore import Cluster, ConfigError, RaftLabError
 from raftcore._support.spreadsheet import escape_formulas
 from raftcore.course import CHALLENGES, EXERCISES
-from raftcore.course.classroom import handout
-from raftcore.course.classroom.course_file import Assignment, Course, Student
-from raftcore.course.classroom.gradebook import Gradebook
-from raftcore.course.classroom.results import write_results
-from raftcore.course.classroom.tasks import ExerciseTask
-from raftcore.course.classroom.uploads import Collected, Submission
+from raftcore.course.classroom.common.tasks import ExerciseTask
+from raftcore.course.classroom.teacher import handout
+from raftcore.course.classroom.teacher.course_file import Assignment, Course, Student
+from raftcore.course.classroom.teacher.gradebook import Gradebook
+from raftcore.course.classroom.teacher.results import write_results
+from raftcore.course.classroom.teacher.uploads import Collected, Submission
 from raftcore.course.grading import Grade, Result
 from raftcore.course.submissions.outcome import Outcome
 from widgets import Lab, LivePlot, Step, Story, figures, to_html

@@ -9,12 +9,12 @@ import numpy as np
 import pytest
 
 from raftcore import Cluster, Rules
+from raftcore.errors import RaftLabError
 from raftcore.explain import why_no_leader, why_not_committed, why_pending
 from raftcore.modelcheck import Bounds, explore
 from raftcore.statemachine.command_text import format_command
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.errors import RaftLabError
 from widgets import ModelExplorer, Replay, figures, to_html
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command

@@ -11,14 +11,7 @@ import pytest
 
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.checks.linearizability import check
-from raftcore.fuzz import hunt
-from raftcore.modelcheck import Bounds, ModelPath
-from raftcore.recording import Recording
-from raftcore.staging import by_hand
-from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary import actions as act
-from raftcore.vocabulary.commands import Append, Set
-from raftcore.vocabulary.errors import (
+from raftcore.errors import (
     ClientNotFound,
     CommandError,
     ConfigError,
@@ -26,6 +19,13 @@ from raftcore.vocabulary.errors import (
     RaftLabError,
     ServerNotFound,
 )
+from raftcore.fuzz import hunt
+from raftcore.modelcheck import Bounds, ModelPath
+from raftcore.recording import Recording
+from raftcore.staging import by_hand
+from raftcore.user_code.rulebook import Rulebook
+from raftcore.vocabulary import actions as act
+from raftcore.vocabulary.commands import Append, Set
 
 TEN_MB = "v" * 10_000_000
 

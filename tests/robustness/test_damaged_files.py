@@ -13,12 +13,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from raftcore import Cluster, Config, Recording, Scenario
+from raftcore.errors import FileError, RaftLabError
 from raftcore.recording.event_columns import STRING_COLUMNS
 from raftcore.recording.parquet_file import Header, from_parquet
 from raftcore.recording.sources import FileSource
 from raftcore.recording.table_schemas import TABLES
 from raftcore.recording.validation import check_names
-from raftcore.vocabulary.errors import FileError, RaftLabError
 from widgets import to_html
 
 SCRIPT = "</script><script>alert(1)</script>"

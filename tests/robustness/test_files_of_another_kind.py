@@ -11,9 +11,9 @@ from helpers.needs import needs_posix
 from raftcore import Cluster, ControlError, FileError, Recording, RuleError, Scenario
 from raftcore.cli.main import main
 from raftcore.course import load_raft, score
-from raftcore.course.classroom.course_file import load_course, load_modules
-from raftcore.course.classroom.gradescope import METADATA, read_submitters
-from raftcore.course.classroom.roster_file import read_roster
+from raftcore.course.classroom.teacher.course_file import load_course, load_modules
+from raftcore.course.classroom.teacher.gradescope import METADATA, read_submitters
+from raftcore.course.classroom.teacher.roster_file import read_roster
 
 FILE_BYTES = 100_000_000
 ALLOWED_BYTES = 30_000_000

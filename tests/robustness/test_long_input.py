@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from raftcore import Cluster, Config, Scenario
+from raftcore.errors import ConfigError, FileError, RaftLabError
 from raftcore.recording import Recording
 from raftcore.vocabulary.custom_rule import CustomRule
-from raftcore.vocabulary.errors import ConfigError, FileError, RaftLabError
 from raftcore.vocabulary.initial_logs import LATEST_TERM, LONGEST_LOG
 
 LONG = "x" * 100_000

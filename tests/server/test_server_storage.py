@@ -10,11 +10,11 @@ from helpers.single_server import SYNC_MS, SingleServer, granted
 from msgspec.structs import replace
 
 from raftcore import Cluster
+from raftcore.errors import ControlError
 from raftcore.server import MAX_INBOX
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import Applied, MessageDropped, SnapshotInstalled
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.initial_logs import log_of

@@ -6,6 +6,7 @@ from helpers.mentions import Mentions
 from helpers.strategies import commands, keys, values
 from hypothesis import given
 
+from raftcore.errors import CommandError
 from raftcore.statemachine.command_text import format_command, parse_command, parse_commands
 from raftcore.vocabulary.commands import (
     MAX_KEY_BYTES,
@@ -19,7 +20,6 @@ from raftcore.vocabulary.commands import (
     ReadMode,
     Set,
 )
-from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.validation import check_command
 
 FULL = "v" * MAX_VALUE_BYTES

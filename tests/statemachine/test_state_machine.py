@@ -8,6 +8,7 @@ from helpers.strategies import commands
 from hypothesis import given
 from hypothesis import strategies as st
 
+from raftcore.errors import CorruptSnapshotError
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.vocabulary.commands import (
     MAX_VALUE_BYTES,
@@ -23,7 +24,6 @@ from raftcore.vocabulary.commands import (
     Result,
     Set,
 )
-from raftcore.vocabulary.errors import CorruptSnapshotError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Session, SnapshotData

@@ -5,9 +5,9 @@ from copy import copy
 import numpy as np
 import pytest
 
+from raftcore.errors import CommandError
 from raftcore.statemachine.store import Store
 from raftcore.vocabulary.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES
-from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.values import MAX_DEPTH, decode_value, encode_value
 
 

@@ -10,9 +10,9 @@ from random import Random
 import pytest
 from helpers.wal_harness import Clock, disk_on, ignore_sync
 
+from raftcore.errors import ControlError, DiskFullError, DiskReadError, RaftLabError
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import ControlError, DiskFullError, DiskReadError, RaftLabError
 
 # ---- crashes
 

@@ -13,12 +13,12 @@ from helpers.wal_harness import (
     wal_harness_without_delay,
 )
 
+from raftcore.errors import CorruptLogError, DiskFullError, DiskReadError
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.storage.wal import WriteAheadLog, generations
 from raftcore.storage.wal_format import Recovered, encode_record
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import CorruptLogError, DiskFullError, DiskReadError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffix, Snapshot

@@ -19,9 +19,9 @@ from helpers.wal_records import (
     written,
 )
 
+from raftcore.errors import CorruptLogError
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import encode_record
-from raftcore.vocabulary.errors import CorruptLogError
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffix, Record
 

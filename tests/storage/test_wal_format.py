@@ -21,6 +21,7 @@ from helpers.wal_records import (
 from hypothesis import given
 from hypothesis import strategies as st
 
+from raftcore.errors import CorruptLogError
 from raftcore.storage import wal_format
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
@@ -32,7 +33,6 @@ from raftcore.storage.wal_format import (
     read_records,
 )
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
-from raftcore.vocabulary.errors import CorruptLogError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffix, Record, Snapshot

@@ -3,8 +3,8 @@
 import pytest
 from helpers.crash_states import CrashStateDisk
 
+from raftcore.errors import CorruptLogError
 from raftcore.storage.wal import WriteAheadLog
-from raftcore.vocabulary.errors import CorruptLogError
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState
 
 OWNER = "S1 of cluster a"

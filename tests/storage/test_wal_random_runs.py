@@ -7,9 +7,9 @@ import pytest
 from helpers.seeds import seeds
 from helpers.wal_harness import SYNC_MS, WalHarness, files, wal_harness_with_seed
 
+from raftcore.errors import CorruptLogError, DiskFullError
 from raftcore.storage.wal_format import Recovered
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import CorruptLogError, DiskFullError
 
 # ---- power failures (`test_wal_crash_points.py` tries all of them in short runs)
 

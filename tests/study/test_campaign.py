@@ -17,13 +17,13 @@ import pandas as pd
 import pytest
 
 from raftcore import FIGURE_2, Cluster, Config, Rules, Scenario
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import election
+from raftcore.errors import ConfigError, FileError
 from raftcore.study import LocalProcesses, batches, campaign, draws, grid, result_table
 from raftcore.study.campaign import check_numbers
 from raftcore.study.parameters import Value
 from raftcore.study.trial import Run
-from raftcore.vocabulary.errors import ConfigError, FileError
 
 SILENT = lambda _progress: None  # noqa: E731
 

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from raftcore import Cluster, ReadMode, Rules
 from raftcore.checks import Verdict, check, history
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.study import lease_guard
 from raftcore.study.lease_guard import LEASE_GUARD, LEASE_MS, METHODS
 from raftcore.vocabulary.commands import Get

@@ -9,12 +9,12 @@ from msgspec.structs import asdict
 
 from raftcore import Cluster, Config, ReadMode, Rules
 from raftcore.actions import Submit
-from raftcore.cluster.warm_up import WARM_UP_MS
+from raftcore.cluster.state.warm_up import WARM_UP_MS
+from raftcore.errors import ConfigError
 from raftcore.study import campaign, grid, measures
 from raftcore.study.load_trial import under_load
 from raftcore.study.raft_paper import downtime
 from raftcore.study.thesis import earliest_timeout, expected_downtime
-from raftcore.vocabulary.errors import ConfigError
 
 constant = partial(
     under_load, size=3, run_ms=1_000, commands_per_s=200, clients=20, delay_ms=(10, 10), sync_ms=0

@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Scenario
+from raftcore.errors import ConfigError
 from raftcore.study.networks import (
     MIT_NETWORK,
     empirical,
@@ -17,7 +18,6 @@ from raftcore.study.networks import (
     normal,
     replies,
 )
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 

@@ -8,7 +8,8 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached, ConfigError, ControlError
 from raftcore.study.measures import availability
 from raftcore.study.partial_connectivity import NO_MAJORITY, lose_links
 from raftcore.study.published import Line, compare
@@ -25,7 +26,6 @@ from raftcore.study.raft_paper import (
 from raftcore.study.refloated import AUTHORS_TIMERS, REFLOATED, TIMERS, elect_leader, election_time
 from raftcore.study.thesis import earliest_timeout, expected_downtime, split_vote_rate
 from raftcore.vocabulary.actions import Crash
-from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError
 
 
 def downtimes(timeout_ms: tuple[float, float], runs: int) -> pd.Series:

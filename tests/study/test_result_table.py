@@ -18,9 +18,9 @@ from helpers.interrupt_at_line import at_call, interrupt
 
 from raftcore import Cluster
 from raftcore._support.atomic_files import save_atomically
+from raftcore.errors import ConfigError, FileError
 from raftcore.study import batches, campaign, grid, result_table
 from raftcore.study.trial import run_batch
-from raftcore.vocabulary.errors import ConfigError, FileError
 
 
 def start(seed: int, **_point: object) -> Cluster:

@@ -14,10 +14,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from raftcore import Cluster, diff
+from raftcore.errors import ConfigError, ControlError
 from raftcore.trace import trace
 from raftcore.trace.trace import KEYFRAME_EVERY, Trace
 from raftcore.vocabulary.actions import Isolate
-from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Acted
 
 BAD_TIMES = [-1, float("nan"), "now", None, True]

@@ -13,7 +13,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore import Cluster, Config
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.trace.faults import FaultTracker
 from raftcore.trace.fold import FOLDS, apply_event, empty_view

@@ -11,9 +11,9 @@ from helpers.mentions import Mentions
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.consensus import Reason
 from raftcore.consensus.election import answer_request_vote, refuse_vote, start_election
+from raftcore.errors import RuleError
 from raftcore.fuzz import hunt, silent
 from raftcore.modelcheck import Bounds, explore
-from raftcore.vocabulary.errors import RuleError
 
 PLACE = r"\(defined in line \d+ of .*test_determinism.py\)"
 

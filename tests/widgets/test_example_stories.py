@@ -8,7 +8,7 @@ from helpers.answers import answer_to
 
 from raftcore import Cluster
 from raftcore.checks import Fate, entry_fate
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.staging import elect
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set

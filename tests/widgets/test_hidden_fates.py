@@ -13,8 +13,8 @@ import pytest
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
+from raftcore.errors import ConfigError
 from raftcore.fuzz.runs.initial_logs import random_logs
-from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab, Replay, Step, Story
 from widgets.course import Challenge
 from widgets.play import player as player_module

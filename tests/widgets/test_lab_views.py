@@ -3,7 +3,7 @@
 import pytest
 
 from raftcore import Cluster
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 from widgets import Lab, Replay
 from widgets.course import Challenge
 

@@ -11,8 +11,8 @@ from helpers.waiting import wait_until
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.errors import ConfigError, ControlError
 from raftcore.modelcheck import Bounds, ModelPath, explore
-from raftcore.vocabulary.errors import ConfigError, ControlError
 from widgets import CommandBar, ModelExplorer, Replay
 from widgets.play.branch import Branch
 from widgets.play.forks import ForkBuilder

@@ -16,14 +16,14 @@ from solutions.plain_raft import PlainRaft
 from raftcore import Cluster
 from raftcore.checks.liveness.overdue import overdue
 from raftcore.checks.state_invariants import STATE_INVARIANTS
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import RuleError
 from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.fuzz import hunt
 from raftcore.nodes import Role
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVoteReply
 from widgets import Lab, to_html
 from widgets.page.html_export import invariants_text, page_html, run_facts

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import widgets
-from raftcore.vocabulary.scenario import SMALL_CLUSTER
+from raftcore.formats.scenario import SMALL_CLUSTER
 from widgets.palette import (
     DARK,
     LIGHT,

@@ -10,8 +10,8 @@ import pytest
 from helpers.seeds import seeds
 
 from raftcore import Cluster
+from raftcore.errors import ControlError
 from raftcore.facts.reach import can_commit
-from raftcore.vocabulary.errors import ControlError
 from widgets import Timeline
 from widgets.play.branch import Branch
 from widgets.view_data.series import series_of

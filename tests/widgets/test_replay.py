@@ -7,8 +7,8 @@ from helpers.mentions import Mentions
 from helpers.waiting import wait_until
 
 from raftcore import Cluster, Rules
+from raftcore.errors import ConfigError, ControlError
 from raftcore.recording import Recording
-from raftcore.vocabulary.errors import ConfigError, ControlError
 from widgets import Lab, Replay
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command

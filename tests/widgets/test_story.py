@@ -10,7 +10,7 @@ from helpers.recorded_runs import every_run, run_of
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.course import can_arise
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 from raftcore.vocabulary.events import Crashed, RoleChanged
 from raftcore.vocabulary.initial_logs import FIGURE_7
 from widgets import Lab, Step, Story

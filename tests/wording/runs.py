@@ -9,9 +9,9 @@ from wording.own_rules import CORRECT_RULES, EXAM_RULES, WRONG_RULES
 
 from raftcore import FIGURE_2, PRODUCTION, RECIPES, Cluster, Config
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.cluster.cluster import AnyRules
+from raftcore.cluster.api.cluster import AnyRules
 from raftcore.course import what_breaks
-from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
+from raftcore.errors import ConfigError, ControlError, RuleError
 
 SETTINGS = (
     {"no_op": False},

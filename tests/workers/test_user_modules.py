@@ -10,9 +10,9 @@ from typing import Any
 import cloudpickle
 import pytest
 
+from raftcore.errors import ConfigError
 from raftcore.fuzz.seeds import map_seeds
 from raftcore.study import LocalProcesses, campaign
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.workers import pack
 
 SETTINGS = """

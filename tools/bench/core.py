@@ -14,10 +14,10 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus.state import NodeState
 from raftcore.course import what_breaks
 from raftcore.course.grading import EXERCISES, grade
+from raftcore.formats.scenario import MAX_SERVERS
 from raftcore.fuzz import hunt
 from raftcore.live import LiveCluster
 from raftcore.live.benchmark import measure
-from raftcore.vocabulary.scenario import MAX_SERVERS
 from tools.bench.figures import Figure, processor_s
 from tools.bench.runner import ROOT
 

@@ -4,7 +4,7 @@
 student's rule in a lab.
 """
 
-from raftcore.vocabulary.public import public_module
+from raftcore.arguments.public import public_module
 from widgets.course.challenge.challenge import Challenge
 from widgets.course.own_rules import try_it
 from widgets.course.prediction.prediction_widget import predict

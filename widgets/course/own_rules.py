@@ -8,16 +8,16 @@ from IPython.display import display
 
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore._support.console import unattended
-from raftcore.cluster.cluster import begin_fork, simulation_of
-from raftcore.cluster.scripting import run_until_view
+from raftcore.arguments.public import public_function
+from raftcore.cluster.api.cluster import begin_fork, simulation_of
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.explaining_rules import ExerciseRules
 from raftcore.course.grading.first_difference import run_before_difference
+from raftcore.errors import ConfigError, RuleError
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.public import public_function
 from widgets.jupyter import cell_outputs
 from widgets.lab import Lab, switch_lab
 from widgets.story import StoryLab

@@ -10,7 +10,7 @@ The lab changes none of plotly's settings. So before you export a notebook as HT
 
 from typing import TYPE_CHECKING
 
-from raftcore.vocabulary.public import public_module
+from raftcore.arguments.public import public_module
 from widgets.figures.canvas import TEMPLATE
 from widgets.figures.commit_index import commit_index
 from widgets.figures.history import history_figure

@@ -16,6 +16,7 @@ from typing import Any
 
 import plotly.graph_objects as go
 
+from raftcore.arguments.public import public_function
 from raftcore.checks.linearizability import (
     BUDGET,
     LinearizabilityResult,
@@ -27,7 +28,6 @@ from raftcore.checks.linearizability import (
 from raftcore.statemachine.display_text import value_text
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Get
-from raftcore.vocabulary.public import public_function
 from widgets.figure_colours import CLEAR, INK, RED, SOFT
 from widgets.figures.background import Background, background_of, fault_bars
 from widgets.figures.canvas import BAR_LABEL, BARS, TIME_AXIS, Figure, canvas, plain

@@ -6,12 +6,12 @@ from typing import Any
 import pandas as pd
 from msgspec import Struct
 
+from raftcore.arguments.public import public_function
 from raftcore.recording.value_columns import value_column
 from raftcore.statemachine.entry_fields import read_only_value
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import Figure, Span
 from widgets.figures.panels import PanelDrawing, Room, cell_table, static_figure
 from widgets.figures.shapes_panel import ShapesPanel

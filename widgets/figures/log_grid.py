@@ -3,11 +3,11 @@
 import pandas as pd
 from msgspec import Struct
 
+from raftcore.arguments.public import public_function
 from raftcore.facts.logs import holds
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import Figure
 from widgets.figures.panels import cell_table, static_figure
 from widgets.figures.shapes_panel import ShapesPanel

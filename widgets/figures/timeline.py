@@ -13,11 +13,11 @@ import pandas as pd
 import plotly.graph_objects as go
 from msgspec.structs import replace
 
+from raftcore.arguments.public import public_function
+from raftcore.formats.scenario import SMALL_CLUSTER
 from raftcore.recording import Recording
 from raftcore.trace.run import Run
 from raftcore.vocabulary.basic_types import Term
-from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from widgets.figure_colours import CLEAR, FAINT, INK, RED, SOFT
 from widgets.figures.canvas import (
     BAR_LABEL,

@@ -4,7 +4,7 @@
 """
 
 from raftcore import staging
-from raftcore.cluster import shared_run
+from raftcore.cluster.api import shared_run
 from widgets import palette
 from widgets.jupyter import dock_pane
 from widgets.views.playback import playback_bar

@@ -2,7 +2,7 @@
 
 from typing import NoReturn
 
-from raftcore.vocabulary.errors import NotSendableError
+from raftcore.errors import NotSendableError
 
 
 class Unsendable:

@@ -4,8 +4,8 @@ from typing import NamedTuple, cast
 
 from raftcore.checks.causes import DEPOSED, NO_LEADER, STUCK, TOO_MANY_MESSAGES, Diagnosis
 from raftcore.checks.invariants.elections import ElectedByMajority, ElectionSafety, VoteOnce
+from raftcore.errors import RUNAWAY
 from raftcore.trace.run import Run
-from raftcore.vocabulary.errors import RUNAWAY
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.step_rules import SafetyRule
 from widgets.play.run_checker import CheckReport

@@ -12,12 +12,12 @@ from collections.abc import Callable, Sequence
 
 from msgspec import Struct
 
-from raftcore.cluster.cluster import replay_to, simulation_of
-from raftcore.cluster.fork_point import has_same_past
-from raftcore.cluster.shared_run import changed_run_warning
+from raftcore.cluster.api.cluster import replay_to, simulation_of
+from raftcore.cluster.api.shared_run import changed_run_warning
+from raftcore.cluster.engine.fork_point import has_same_past
+from raftcore.errors import ControlError
+from raftcore.formats.scenario import LIVE_RUN_IS_UNIQUE
 from raftcore.vocabulary.actions import Action
-from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
 from widgets.play.branch import Branch, GestureActions
 from widgets.play.commands import ClusterCommand, describe_command
 from widgets.play.frame import ForkProgress

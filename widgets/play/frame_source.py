@@ -13,7 +13,7 @@ from typing import cast
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.api.cluster import simulation_of
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent

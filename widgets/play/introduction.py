@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.api.cluster import simulation_of
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set

@@ -22,7 +22,7 @@ from raftcore.vocabulary.basic_types import ClientId, FollowerState, Index, Role
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.extension_messages import InstallSnapshot
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -398,7 +398,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         first = trace.view_after(0)
         configurations = {name: server.configuration for name, server in first.servers.items()}
         self._context = _Context(FaultTracker(first.servers, first.config), configurations)
-        self._has_nodes = first.known < Facts.ALL
+        self._has_nodes = first.known < Known.ALL
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
         """Read the events up to position `end`. `violations` are all violations known so far."""

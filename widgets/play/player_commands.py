@@ -9,9 +9,9 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
+from raftcore.errors import ControlError
 from raftcore.recipes import RECIPES
 from raftcore.trace.run import Run
-from raftcore.vocabulary.errors import ControlError
 from widgets.play import commands, share
 from widgets.play.failure_moment import opening_ms
 from widgets.play.frame import ClipboardText

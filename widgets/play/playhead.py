@@ -23,20 +23,20 @@ from typing import TYPE_CHECKING, cast
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import simulation_of
-from raftcore.cluster.run_switching import public_cluster, separate_cluster, switch_run
-from raftcore.trace.diff import Difference
-from raftcore.trace.handle import fixed_run, is_same_run
-from raftcore.trace.run import Run
-from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import Action
-from raftcore.vocabulary.errors import (
+from raftcore.arguments.scalars import LONGEST_MS, int_argument
+from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.control.run_switching import public_cluster, separate_cluster, switch_run
+from raftcore.errors import (
     ConditionNotReached,
     ConfigError,
     ControlError,
     IncompleteStepError,
 )
-from raftcore.vocabulary.scalars import LONGEST_MS, int_argument
+from raftcore.trace.diff import Difference
+from raftcore.trace.handle import fixed_run, is_same_run
+from raftcore.trace.run import Run
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import Action
 from widgets.play.branch import (
     Branch,
     Divergence,

@@ -16,17 +16,17 @@ from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import begin_fork, simulation_of
-from raftcore.cluster.codegen import as_code, as_test
-from raftcore.cluster.shared_run import SharedRun, shared_run_of
-from raftcore.cluster.simulation import RequestedAction, scenario_requests
+from raftcore.cluster.api.cluster import begin_fork, simulation_of
+from raftcore.cluster.api.codegen import as_code, as_test
+from raftcore.cluster.api.shared_run import SharedRun, shared_run_of
+from raftcore.cluster.engine.simulation import RequestedAction, scenario_requests
+from raftcore.errors import ControlError
+from raftcore.formats.scenario import LIVE_RUN_IS_UNIQUE, SMALL_CLUSTER, select_actions
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
-from raftcore.user_code.rule_code import ProgramSources
+from raftcore.user_code.common.rule_code import ProgramSources
 from raftcore.vocabulary.actions import Action, CreateServer, StartWorkload, Submit
-from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE, SMALL_CLUSTER, select_actions
 from widgets.play.commands import (
     AddServer,
     ClusterCommand,

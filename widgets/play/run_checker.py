@@ -13,6 +13,7 @@ from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
 from raftcore._support.copying import copy_state
+from raftcore.checks.application_checks import ApplicationCheck, ApplicationChecks
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.linearizability.client_history import (
@@ -20,17 +21,16 @@ from raftcore.checks.linearizability.client_history import (
     HistorySavepoint,
     Operation,
 )
+from raftcore.checks.linearizability.history_checker import HistoryChecker
 from raftcore.checks.liveness.convergence import NotConverged
+from raftcore.checks.liveness.liveness_checker import LivenessChecker
 from raftcore.checks.needs import unchecked_invariants
 from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.trace.run import Run, known_in, observed_rules_in
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.facts import Facts
-from widgets.play.application_checks import ApplicationCheck, ApplicationChecks
-from widgets.play.history_checker import HistoryChecker
-from widgets.play.liveness_checker import LivenessChecker
+from raftcore.vocabulary.known import Known
 from widgets.play.run_adapter import adapt_run
 from widgets.play.trace_reader import TraceReader
 
@@ -105,7 +105,7 @@ class CheckReport(Struct, frozen=True):
     unsafe_lease_reads: UnsafeLeaseReads | None = None
     situations: frozenset[str] = frozenset()
     overdue: NotConverged | None = None
-    known: Facts = Facts.ALL
+    known: Known = Known.ALL
     observed_rules: tuple[str, ...] = ()
     failure: Diagnosis | None = None
     application: tuple[ApplicationCheck, ...] = ()
@@ -113,7 +113,7 @@ class CheckReport(Struct, frozen=True):
     @property
     def has_nodes(self) -> bool:
         """Whether some servers run another Raft."""
-        return self.known < Facts.ALL
+        return self.known < Known.ALL
 
     @property
     def not_checked(self) -> Mapping[str, str]:

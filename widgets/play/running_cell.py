@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 
-from raftcore.vocabulary.errors import ControlError
+from raftcore.errors import ControlError
 from widgets.jupyter import cell_outputs
 from widgets.play.commands import WAITED_FOR_CELL, UiCommand
 

@@ -8,9 +8,9 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
+from raftcore.errors import ControlError
+from raftcore.formats.scenario import Scenario
 from raftcore.trace.run import Run
-from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.scenario import Scenario
 from widgets.play.run_adapter import adapt_run
 
 

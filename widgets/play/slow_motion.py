@@ -2,7 +2,8 @@
 
 It lasts for a block of `Lab.slow_motion`, or from a click to the end of the running cell, and it
 applies to all of the user's threads. A call still owns the clock and takes every step
-(raftcore/cluster/pace.py). The player hands it the slices that it would otherwise run itself.
+(raftcore/cluster/engine/pace.py). The player hands it the slices that it would otherwise run
+itself.
 
 A call waits only while somebody can watch it and continue it, and until its cell is interrupted.
 Otherwise it runs at full speed. A docked lab counts even while its pane is closed or has made room
@@ -22,8 +23,8 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore._support.console import is_unattended
-from raftcore.cluster.cluster import simulation_of
-from raftcore.cluster.simulation import Simulation, is_held_here
+from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.engine.simulation import Simulation, is_held_here
 from widgets.jupyter import busy_kernel
 from widgets.jupyter.cell_interrupts import is_cell_interrupted, watch_interrupts
 from widgets.jupyter.cell_outputs import BETWEEN_CELLS, running_cell
@@ -278,7 +279,7 @@ class SlowMotion:
         view = simulation.view if simulation and code_speed is CodeSpeed.SLOW else None
         return slow_motion_text(code_speed, is_block=bool(self._state.blocks), view=view)
 
-    # ---- for the simulation (raftcore/cluster/pace.py)
+    # ---- for the simulation (raftcore/cluster/engine/pace.py)
 
     def check_in(self, simulation: object) -> bool:
         """Report that a call is using this simulation, and return whether it is in slow motion."""

@@ -3,8 +3,8 @@
 import math
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import as_float
+from raftcore.arguments.scalars import as_float
+from raftcore.errors import ConfigError
 
 DEFAULT_SPEED = 1 / 20
 """A message is visible for about 0.3 s, and a crashed leader is replaced in about 4 s."""

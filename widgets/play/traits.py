@@ -15,8 +15,8 @@ from traitlets import All, Bunch, HasTraits, TraitType
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.servers import Servers
-from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.cluster.api.servers import Servers
+from raftcore.errors import ConfigError, ControlError
 from widgets.play.pacer import Pacer, start_pacer
 from widgets.play.player import CLOSED, Player
 from widgets.play.schedule import FRAME_INTERVAL_S

@@ -4,7 +4,7 @@ import logging
 import traceback
 
 from raftcore.checks.violation import RuleDifference, Violation
-from raftcore.vocabulary.errors import RaftLabError
+from raftcore.errors import RaftLabError
 
 LOG = logging.getLogger(__name__)
 

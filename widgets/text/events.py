@@ -14,7 +14,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import AnyEvent
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.wording import counted, describe_configuration, entries_text
 from widgets.text.commands import (
@@ -364,7 +364,7 @@ OUTCOME_TEXTS: dict[type, EventText] = {
 
 def event_text(event: AnyEvent, view: ClusterView | None = None) -> str:
     """An event as one line, which claims no more than is known about the view's servers."""
-    if type(event) in OUTCOME_TEXTS and view is not None and view.known < Facts.FIGURE_2:
+    if type(event) in OUTCOME_TEXTS and view is not None and view.known < Known.FIGURE_2:
         return OUTCOME_TEXTS[type(event)](event)
     _, text_of = EVENT_TEXTS[type(event)]
     return text_of(event)

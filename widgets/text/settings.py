@@ -8,7 +8,7 @@ from msgspec.structs import asdict
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import FIGURE_2, SIMULATED_ONLY, Config
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from widgets.text.format import span
 
 PAPER_CONFIGS = (FIGURE_2, Config())
@@ -44,7 +44,7 @@ def unusual_settings(
 
 @lru_cache(maxsize=8)
 def _unusual_settings(
-    config: Config, compared: Config, known: Facts, is_live: bool
+    config: Config, compared: Config, known: Known, is_live: bool
 ) -> tuple[str, ...]:
     def is_unusual(name: str, value: object) -> bool:
         usual_values = [getattr(paper, name) for paper in PAPER_CONFIGS]
@@ -62,11 +62,11 @@ def _unusual_settings(
     return tuple(_setting_text(name, settings[name]) for name in names)
 
 
-def _has_effect(name: str, known: Facts, is_live: bool) -> bool:
+def _has_effect(name: str, known: Known, is_live: bool) -> bool:
     """Another Raft may ignore its settings. The lab runs network and disks, unless it is live."""
     if is_live and name in SIMULATED_ONLY:
         return False
-    return known is Facts.ALL or (name in SIMULATED_ONLY and name != "overload_protection")
+    return known is Known.ALL or (name in SIMULATED_ONLY and name != "overload_protection")
 
 
 def _setting_text(name: str, value: object) -> str:

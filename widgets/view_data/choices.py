@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 
 
 def chosen_keys(keys: object) -> list[str] | None:

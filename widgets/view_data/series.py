@@ -48,7 +48,7 @@ from raftcore.vocabulary.events import (
     TransferStarted,
     Wiped,
 )
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.membership import Configuration
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
@@ -439,7 +439,7 @@ class TimelineSeries:
         self.begin_ms = begin_ms
         self.latest_ms = begin_ms
         self.changes = 0
-        self.known = Facts.ALL
+        self.known = Known.ALL
         self._handlers: dict[type[Event], Callable[[Any], None]] = {
             RoleChanged: self._role_changed,
             Committed: self._committed,
@@ -505,12 +505,12 @@ class TimelineSeries:
     @property
     def reports_roles(self) -> bool:
         """Whether the bands can tell a follower from a candidate."""
-        return self.known >= Facts.FIGURE_2
+        return self.known >= Known.FIGURE_2
 
     @property
     def has_commit_indexes(self) -> bool:
         """Whether the servers report commit indexes. If not, last applied indexes are used."""
-        return self.known >= Facts.FIGURE_2
+        return self.known >= Known.FIGURE_2
 
     def _node_started(self, event: NodeStarted) -> None:
         self.known = min(self.known, event.known)

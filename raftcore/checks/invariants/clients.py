@@ -29,7 +29,7 @@ from raftcore.vocabulary.commands import (
     ReadMode,
     value_argument,
 )
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -59,7 +59,7 @@ class ClientIntegrity(Invariant):
             if not is_requested(self.state, node.entry):
                 verb = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
                 # A Raft that does not report its log shows an entry only when it applies it.
-                if self.state.known < Facts.FIGURE_2:
+                if self.state.known < Known.FIGURE_2:
                     verb = "applied"
                 entry_text = describe_entry(node.entry)
                 request_clause = ""

@@ -18,14 +18,14 @@ from itertools import accumulate
 from msgspec import Struct
 
 from raftcore._support.reprs import BriefTuple, short_repr, summary
+from raftcore.arguments.public import public_class, public_function
+from raftcore.arguments.scalars import int_argument
 from raftcore.checks.linearizability.client_history import Operation
 from raftcore.checks.linearizability.log_order import legal_prefix
 from raftcore.checks.linearizability.search import Search
+from raftcore.errors import ConfigError, UnknownOutcomeError
 from raftcore.statemachine.display_text import key_text
 from raftcore.vocabulary.commands import Call, StoreCommand, class_names
-from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
-from raftcore.vocabulary.public import public_class, public_function
-from raftcore.vocabulary.scalars import int_argument
 
 BUDGET = 2_000_000
 """The default limit on steps; a step tries one operation."""

@@ -15,6 +15,7 @@ from msgspec.structs import force_setattr, replace
 
 from raftcore._support.copying import copy_state
 from raftcore._support.reprs import BriefTuple, shortened
+from raftcore.arguments.public import public_function
 from raftcore.checks.leases import LEASE_EVENTS, LeasePolicy, is_read
 from raftcore.checks.linearizability.executions import (
     CommandId,
@@ -32,7 +33,6 @@ from raftcore.vocabulary.commands import Call, Get, OpenSession, ReadMode, Store
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event, Invoked, Started
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.public import public_function
 
 EARLIER_CLIENTS: ClientId = "earlier clients"
 """The client that is credited with the commands in a run's initial logs."""

@@ -2,9 +2,10 @@
 
 1. Heartbeats overtake data, so a follower that waits for a large message starts no election.
 2. A leader does not append a retry of a command that still waits in its log. Nor does a server
-   queue a second answer behind the first (cluster/uplink.py).
+   queue a second answer behind the first (cluster/network/uplink.py).
 3. A snapshot, or a probe's large batch of entries, is sent about once.
-4. A client waits longer before it repeats a request to a slow leader (cluster/retry_backoff.py).
+4. A client waits longer before it repeats a request to a slow leader
+(cluster/clients/retry_backoff.py).
 
 As in etcd, entries and snapshots have their own stream, and all other messages overtake them. An
 ordinary heartbeat names an entry, so it stays behind the data, and its reply shows whether that was

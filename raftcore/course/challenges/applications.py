@@ -4,9 +4,10 @@ A judge is a generator. It yields the status in words, receives each event with 
 after its step, and returns a sentence once the goal is reached.
 """
 
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import owns_clock
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge
+from raftcore.errors import Refused
 from raftcore.staging import lose_answer
 from raftcore.statemachine.store import Store
 from raftcore.trace.view import ClusterView
@@ -14,7 +15,6 @@ from raftcore.vocabulary.actions import DropMessage, Submit
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import Refused
 from raftcore.vocabulary.events import Completed
 
 LOCK_MS = 500

@@ -13,21 +13,21 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore._support.source_lines import line_of, user_frame
-from raftcore.cluster.gestures import can_continue
+from raftcore.cluster.engine.gestures import can_continue
 from raftcore.course.challenges.challenge import (
     LIMIT_MS,
     GoalMissed,
     Start,
     name_action,
 )
+from raftcore.formats.migrations.scenarios import without_any_pins
+from raftcore.formats.migrations.tasks import situation_as_saved
+from raftcore.formats.scenario import Scenario, gesture_numbers
 from raftcore.trace.fold import apply_event
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Action, SetLink
 from raftcore.vocabulary.events import Acted, Event, MessageDelivered
-from raftcore.vocabulary.migrations.scenarios import without_any_pins
-from raftcore.vocabulary.migrations.tasks import situation_as_saved
-from raftcore.vocabulary.scenario import Scenario, gesture_numbers
 
 
 class Judgement(Struct, frozen=True):

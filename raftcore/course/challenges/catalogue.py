@@ -12,7 +12,7 @@ from raftcore.course.challenges.replication import REPLICATION
 from raftcore.course.challenges.safety import SAFETY
 from raftcore.course.challenges.snapshots import SNAPSHOTS
 from raftcore.course.challenges.timing import TIMING
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 
 BY_LAB = {
     "01 Elections": ELECTIONS,

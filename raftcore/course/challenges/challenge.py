@@ -15,7 +15,12 @@ from msgspec.structs import force_setattr
 
 from raftcore._support.arguments import takes_one_argument
 from raftcore._support.reprs import short_repr, summary
-from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.arguments.keywords import KeywordsOnly
+from raftcore.arguments.scalars import check_count
+from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.errors import ConfigError
+from raftcore.formats.migrations.scenarios import without_pins
+from raftcore.formats.scenario import Scenario
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
     Action,
@@ -41,12 +46,7 @@ from raftcore.vocabulary.actions import (
     method_name,
 )
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.keywords import KeywordsOnly
-from raftcore.vocabulary.migrations.scenarios import without_pins
-from raftcore.vocabulary.scalars import check_count
-from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_list
 
 Judge: TypeAlias = Generator[str, tuple[Event, ClusterView], str]

@@ -5,8 +5,8 @@ after its step, and returns a sentence once the goal is reached. The `solve_` fu
 model solutions, and `par` is the number of actions that they need.
 """
 
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import owns_clock, run_until_view
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import owns_clock, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import until_it_lasts
 from raftcore.staging import cluster_with_leader

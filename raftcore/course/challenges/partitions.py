@@ -7,8 +7,8 @@ model solutions, and `par` is the number of actions that they need.
 
 from itertools import combinations
 
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import owns_clock
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.course.challenges.judges import until_it_lasts
 from raftcore.facts.reach import is_cut

@@ -8,8 +8,8 @@ model solutions, and `par` is the number of actions that they need.
 from msgspec.structs import replace
 
 from raftcore.bugs.replication import count_any_term
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import owns_clock, run_until_view
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import owns_clock, run_until_view
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import StepViews, judge_lost_write, removed_entries

@@ -7,8 +7,8 @@ model solutions, and `par` is the number of actions that they need.
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import owns_clock
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView

@@ -5,17 +5,17 @@ The events in a saved run are only compared with the replay, so editing them ear
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster, replay_to, simulation_of
-from raftcore.cluster.cluster_checks import CheckLevel
+from raftcore.arguments.public import public_function
+from raftcore.arguments.server_names import EVERY_SERVER
+from raftcore.cluster.api.cluster import Cluster, replay_to, simulation_of
+from raftcore.cluster.engine.cluster_checks import CheckLevel
 from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, start_of, why_other_start
 from raftcore.course.challenges.catalogue import find_challenge
 from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
+from raftcore.errors import RaftLabError
+from raftcore.formats.scenario import Scenario
 from raftcore.trace.identity import run_digest
 from raftcore.trace.run import Run, require_run
-from raftcore.vocabulary.basic_types import EVERY_SERVER
-from raftcore.vocabulary.errors import RaftLabError
-from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scenario import Scenario
 
 SLICE_MS = 100.0
 """Simulated time between checks of whether the challenge is solved."""

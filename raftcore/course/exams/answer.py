@@ -3,16 +3,16 @@
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.arguments.public import public_class, public_function
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.course.exams.performance import perform
 from raftcore.course.exams.problem import Problem, read_problem
 from raftcore.course.exams.proofs import why_impossible
 from raftcore.course.exams.search import Leadership, find_history
-from raftcore.fuzz.reports.terms.chapter import as_html
-from raftcore.fuzz.reports.terms.teller import tell_terms
+from raftcore.errors import ControlError
+from raftcore.told_runs.chapter import as_html
+from raftcore.told_runs.teller import tell_terms
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.public import public_class, public_function
 
 UNKNOWN = "Unknown. The lab has found neither a run with these logs nor a proof that none exists."
 

@@ -1,7 +1,8 @@
 """Finds the departures in a run: the calls in which a changed rule does not do what Raft does.
 
 Each call is first tried on two copies of the state, with the changed rule and with Raft's own, and
-their effects are compared as in an exercise (user_code/comparison.py). So the run stays the same.
+their effects are compared as in an exercise (user_code/rules/comparison.py). So the run stays the
+same.
 """
 
 from bisect import bisect_left
@@ -12,22 +13,22 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.course.exams.situation_text import describe_situation
 from raftcore.facts.departures import RuleDeparture
 from raftcore.facts.rule_effects import LOG_TERMS, NEXT_INDEX, ROLE, TIMER, Effects
+from raftcore.formats.scenario import Scenario
 from raftcore.fuzz.runner import replay, with_long_timeout
 from raftcore.trace.trace import Trace
-from raftcore.user_code.comparison import RuleCall
-from raftcore.user_code.departure_text import in_code_names, in_paper_names
-from raftcore.user_code.guard import guarded
 from raftcore.user_code.rulebook import RAFT, Rulebook
+from raftcore.user_code.rules.comparison import RuleCall
+from raftcore.user_code.rules.departure_text import in_code_names, in_paper_names
+from raftcore.user_code.rules.guard import guarded
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId
 from raftcore.vocabulary.events import EntriesAppended, RoleChanged
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.scenario import Scenario
 
 QUORUM_USERS = "start_election", "handle_request_vote_reply", "advance_commit_index"
 """A changed `is_quorum` is watched in these rules, where it decides an election or a commit."""

@@ -11,7 +11,8 @@ from typing import Literal, NamedTuple
 from raftcore.checks.invariants.commitment import LeaderCompleteness
 from raftcore.checks.invariants.elections import ElectionSafety
 from raftcore.checks.invariants.state_machine import StateMachineSafety
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.liveness.liveness_after_heal import reconnect_all
 from raftcore.fuzz.liveness.majority_writes import PROBE, PROGRESS
@@ -24,7 +25,6 @@ from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Append, Command, Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.quorum import majority
 

@@ -6,7 +6,7 @@ when the leader would otherwise send it more than the history allows.
 
 from collections.abc import Sequence
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.course.exams.problem import Log, begins_with
 from raftcore.course.exams.search import Leadership
 from raftcore.staging import BY_HAND

@@ -6,10 +6,10 @@ from typing import NamedTuple, TypeAlias
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.scalars import int_argument
+from raftcore.errors import ConfigError
 from raftcore.vocabulary.basic_types import ServerId, Term
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.initial_logs import count_servers, parse_log
-from raftcore.vocabulary.scalars import int_argument
 
 Log: TypeAlias = tuple[Term, ...]
 """The terms of a log's entries."""

@@ -12,13 +12,15 @@ from typing import Literal
 from raftcore._support.console import unattended
 from raftcore._support.progress_line import progress_callback
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.public import public_class, public_function
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster, simulation_of
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.exams.departures import Departures
 from raftcore.course.exams.first_harm import until_first_harm
 from raftcore.course.exams.harm_runs import HARMS, STAGES, VISIBLE_HARMS, HarmRun
 from raftcore.course.exams.pipelining import depends_on_pipelining
+from raftcore.errors import ConfigError, RuleError
 from raftcore.explain.commit import why_not_committed
 from raftcore.explain.election import why_no_leader
 from raftcore.fuzz.failure import Failure, is_endless
@@ -26,18 +28,16 @@ from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
 from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.reports.counterexample import Counterexample
-from raftcore.fuzz.reports.terms.chapter import as_html, captions, describe_logs, fill
-from raftcore.fuzz.reports.terms.facts import Note
-from raftcore.fuzz.reports.terms.teller import tell_terms
-from raftcore.fuzz.reports.terms.wording import describe_answer
 from raftcore.fuzz.runner import LINEARIZABILITY, NEED_SESSIONS, replay, with_long_timeout
-from raftcore.user_code.errors import hide_wrapper_frames
+from raftcore.told_runs.chapter import as_html, captions, describe_logs, fill
+from raftcore.told_runs.incidents import Note
+from raftcore.told_runs.teller import tell_terms
+from raftcore.told_runs.wording import describe_answer
+from raftcore.user_code.common.errors import hide_wrapper_frames
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
 from raftcore.vocabulary.config import FIGURE_2, Config
-from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.events import Completed, RoleChanged
-from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.wording import join_with_and
 
 TEXTBOOK = FIGURE_2.replace(

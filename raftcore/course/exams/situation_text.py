@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from raftcore.cluster.client_calls import short_command
 from raftcore.consensus.state import NodeState
+from raftcore.statemachine.display_text import short_command
 from raftcore.statemachine.sentence_text import describe_entry
-from raftcore.user_code.value_text import (
+from raftcore.user_code.rules.value_text import (
     indexes_in_words,
     log_in_words,
     message_in_words,

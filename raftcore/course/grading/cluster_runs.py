@@ -10,15 +10,15 @@ from msgspec import Struct
 
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.indexes import MonotonicCommit, MonotonicMatch
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.grading_run import GradingRun
 from raftcore.course.grading.solution import Solution
 from raftcore.course.grading.suitable_rules import SUITABLE
+from raftcore.errors import ConditionNotReached, RuleError
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.failure import Failure, violation_of_exception
 from raftcore.fuzz.runner import LINEARIZABILITY, run_seed
-from raftcore.vocabulary.errors import ConditionNotReached, RuleError
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 SAFETY_PROPERTIES = frozenset({LINEARIZABILITY, *(invariant.name for invariant in INVARIANTS)})

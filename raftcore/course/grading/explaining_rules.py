@@ -13,10 +13,10 @@ from raftcore.course.grading.sentences import explaining_criterion, reason_of
 from raftcore.course.grading.solution import error_origin
 from raftcore.facts.departures import RuleDeparture, differing_effects, differing_fields
 from raftcore.facts.rule_effects import FIELD_OF_EFFECT, TIMER, Effects
-from raftcore.user_code.comparison import Explain, ExplainingRules, Explanation
 from raftcore.user_code.rulebook import RAFT
-from raftcore.user_code.timer_check import TIMER_NOT_RESET
-from raftcore.user_code.value_text import in_words
+from raftcore.user_code.rules.comparison import Explain, ExplainingRules, Explanation
+from raftcore.user_code.rules.timer_check import TIMER_NOT_RESET
+from raftcore.user_code.rules.value_text import in_words
 from raftcore.vocabulary.persistent_state import Session
 
 

@@ -10,14 +10,14 @@ from contextlib import suppress
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.solution import Solution
+from raftcore.errors import ControlError, RuleError
 from raftcore.trace.view import ServerView
 from raftcore.user_code.rulebook import CORRECT, Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ControlError, RuleError
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B
 
 

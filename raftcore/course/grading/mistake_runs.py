@@ -16,18 +16,18 @@ from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.grading_run import GradingRun
 from raftcore.course.grading.recorded_calls import RECORDED_RUNS, recorded_config, recorded_faults
 from raftcore.course.grading.solution import Solution
+from raftcore.errors import RuleError
 from raftcore.facts.departures import RuleDeparture
+from raftcore.formats.scenario import Scenario
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import replay, run_seed
 from raftcore.fuzz.runs.fault_mix import FaultMix
-from raftcore.user_code.comparison import REFERENCE_RULE, ExplainingRules, RuleCall
 from raftcore.user_code.rulebook import RAFT, Rulebook
+from raftcore.user_code.rules.comparison import REFERENCE_RULE, ExplainingRules, RuleCall
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.scenario import Scenario
 
 MIN_SIZE = 3
 """The fewest servers in a run that is shown. With fewer, no majority leaves anyone out."""

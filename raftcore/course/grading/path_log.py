@@ -18,7 +18,7 @@ from raftcore.course.grading.path_values import (
     field_path,
     state_fields,
 )
-from raftcore.user_code.value_text import as_short_code
+from raftcore.user_code.rules.value_text import as_short_code
 
 
 class Line(NamedTuple):

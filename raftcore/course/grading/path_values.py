@@ -1,8 +1,8 @@
 """The fields of a server that a listing shows, and its text for an error."""
 
 from raftcore.consensus.state import NodeState
-from raftcore.user_code.errors import error_kind
-from raftcore.user_code.value_text import MAX_ITEMS, as_short_code
+from raftcore.user_code.common.errors import error_kind
+from raftcore.user_code.rules.value_text import MAX_ITEMS, as_short_code
 
 PROGRESS_FIELDS = ("match_index", "next_index")
 _PLAIN_FIELDS = (

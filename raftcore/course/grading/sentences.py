@@ -10,7 +10,7 @@ from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.facts.departures import RuleDeparture, differing_fields
 from raftcore.facts.rule_effects import DECREASED, NEXT_ABOVE_MATCH, Effects
-from raftcore.user_code.departure_text import in_code_names
+from raftcore.user_code.rules.departure_text import in_code_names
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.wording import join_with_and
 

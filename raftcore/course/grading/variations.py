@@ -15,7 +15,7 @@ from msgspec.structs import asdict, replace
 from raftcore.consensus import SnapshotTransfer
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
-from raftcore.user_code.state_copy import copy_state
+from raftcore.user_code.rules.state_copy import copy_state
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration

@@ -12,10 +12,10 @@ from msgspec import Struct
 from msgspec.structs import force_setattr
 
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.scalars import as_float
 from raftcore.course.predictions.key_moments import KeyMoment
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import as_float
-from raftcore.vocabulary.scenario import Scenario
+from raftcore.errors import ConfigError
+from raftcore.formats.scenario import Scenario
 from raftcore.vocabulary.validation import as_list
 from raftcore.vocabulary.wording import join_with_and
 

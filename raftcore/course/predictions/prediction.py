@@ -3,18 +3,18 @@
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import Cluster
+from raftcore.arguments.public import public_class
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, GivenAnswer, feedback
 from raftcore.course.predictions.key_moments import KeyMoment, at_end
 from raftcore.course.predictions.preparation import prepare
 from raftcore.course.predictions.question import Question, find_question
 from raftcore.course.predictions.situations import UnsuitableRun
 from raftcore.course.student_seed import student_seed
+from raftcore.errors import ConditionNotReached, ConfigError, ControlError, RuleError
+from raftcore.formats.scenario import Scenario
 from raftcore.trace.view import ClusterView
-from raftcore.user_code.timeout import limited
-from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError, RuleError
-from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scenario import Scenario
+from raftcore.user_code.common.timeout import limited
 
 ANSWER_LIMIT_S = 20.0
 """The limit on processor time for computing an answer.

@@ -8,8 +8,8 @@ each question. A question that states timers or delays instead accepts only a pl
 from collections.abc import Callable
 from enum import Flag, auto
 
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.course.predictions.answers import Answer
 from raftcore.course.predictions.bank import (
     clients,

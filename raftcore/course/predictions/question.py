@@ -15,10 +15,10 @@ from inspect import getdoc
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr, summary
-from raftcore.cluster.cluster import Cluster
+from raftcore.arguments.public import public_function
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.course.predictions.answers import Answer
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.public import public_function
+from raftcore.errors import ConfigError
 
 
 class Question(Struct, frozen=True):

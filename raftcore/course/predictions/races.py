@@ -8,7 +8,7 @@ from math import inf
 
 from msgspec.structs import fields, replace
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.course.predictions.situations import (
     campaigning,
     elect_next,

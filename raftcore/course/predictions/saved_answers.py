@@ -11,26 +11,26 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore._support.file_lock import locked
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._support.stopwatch import Stopwatch
-from raftcore.cluster.cluster import Cluster
+from raftcore.arguments.file_sizes import check_file_size
+from raftcore.arguments.paths import check_path
+from raftcore.arguments.public import public_function
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.course.predictions.answers import GivenAnswer
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.question import QUESTIONS
 from raftcore.course.student_seed import is_same_id
-from raftcore.trace.identity import run_digest
-from raftcore.user_code.timeout import limited
-from raftcore.vocabulary.errors import (
+from raftcore.errors import (
     UNREADABLE,
     ConfigError,
     ControlError,
     FileError,
     RaftLabError,
 )
-from raftcore.vocabulary.file_sizes import check_file_size
-from raftcore.vocabulary.migrations.scenarios import migrate_answered_scenario, without_any_pins
-from raftcore.vocabulary.migrations.tasks import as_saved, situation_as_saved
-from raftcore.vocabulary.paths import check_path
-from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scenario import Scenario, ScenarioHolder, check_scenario
+from raftcore.formats.migrations.scenarios import migrate_answered_scenario, without_any_pins
+from raftcore.formats.migrations.tasks import as_saved, situation_as_saved
+from raftcore.formats.scenario import Scenario, ScenarioHolder, check_scenario
+from raftcore.trace.identity import run_digest
+from raftcore.user_code.common.timeout import limited
 
 FORMAT = "raftlab predictions"
 VERSION = 3

@@ -6,7 +6,7 @@ from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
 from raftcore.conformance.scenarios import ELECTIONS, PERSISTENCE, REPLICATION, SCENARIOS, SNAPSHOTS
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 
 MAX_POINTS = 20
 """The default points for each part. Safety is worth whatever the scenarios don't add up to."""

@@ -15,8 +15,9 @@ from functools import partial
 from msgspec.structs import replace
 
 from raftcore._support.console import unattended
+from raftcore.arguments.public import public_function
 from raftcore.checks.violation import RuleFailure
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.conformance.scenarios import PERSISTENCE, SCENARIOS
 from raftcore.conformance.script import EXPECTATIONS, NOT_FOLLOWING, NOT_SAVED, WRONG_TIMER
@@ -31,14 +32,13 @@ from raftcore.course.project.output_filters import (
 from raftcore.course.project.parts import PARTS, SAFETY, weights_of
 from raftcore.course.project.student_file import edit_notice
 from raftcore.course.project.tested_rules import TESTED_RULES
+from raftcore.errors import RUNAWAY, RuleError
 from raftcore.fuzz import Counterexample, silent
 from raftcore.fuzz.failure import has_timed_out, is_endless
 from raftcore.fuzz.reports.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import LIVENESS
 from raftcore.nodes.mirror import WRONG_APPLY, WRONG_LOAD, WRONG_SAVE
-from raftcore.user_code.node_plugin import NodeType
-from raftcore.vocabulary.errors import RUNAWAY, RuleError
-from raftcore.vocabulary.public import public_function
+from raftcore.user_code.common.node_plugin import NodeType
 from raftcore.vocabulary.step_rules import SafetyRule
 
 IGNORABLE_RULES = tuple(name for name in (*ALL_PROPERTIES, *SafetyRule) if name not in LIVENESS)

@@ -12,20 +12,20 @@ from types import CodeType, ModuleType
 from typing import Any, NoReturn
 
 from raftcore._support.lazy_imports import imported_value
+from raftcore.errors import RuleError
 from raftcore.nodes import protocol
 from raftcore.nodes.node import Node
-from raftcore.user_code.errors import raised_error, rule_wrapper
+from raftcore.user_code.common.errors import raised_error, rule_wrapper
 from raftcore.vocabulary import commands, node_format
-from raftcore.vocabulary.errors import RuleError
 
 NODE_MODULES = (
-    *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "user_code/errors"),
-    "nodes/message_format",
-    *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
-    *("vocabulary/advice", "vocabulary/hints"),
-    *("vocabulary/keywords", "vocabulary/public", "vocabulary/read_only"),
+    *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "nodes/message_format"),
+    *("errors", "user_code/common/errors"),
+    *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config"),
+    *("arguments/advice", "arguments/hints"),
+    *("arguments/keywords", "arguments/public", "arguments/read_only"),
     *("vocabulary/link_state", "vocabulary/membership", "vocabulary/node_format"),
-    *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/server_names"),
+    *("vocabulary/reasons", "arguments/scalars", "arguments/server_names"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
     *("vocabulary/regions", "vocabulary/timing", "_support/natural_order"),
     *("_support/lazy_imports", "_support/signatures"),

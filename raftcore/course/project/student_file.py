@@ -14,13 +14,13 @@ from io import StringIO
 from pathlib import Path
 
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.public import public_function
 from raftcore.course.project.project_files import NO_RAFT, decode_source, is_raft, read_sources
 from raftcore.course.project.python_loader import STEP_S, load_node
+from raftcore.errors import ConfigError, RuleError
 from raftcore.nodes import Node, Program
-from raftcore.user_code.node_plugin import NodeType
-from raftcore.user_code.timeout import limited
-from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.public import public_function
+from raftcore.user_code.common.node_plugin import NodeType
+from raftcore.user_code.common.timeout import limited
 
 GO_SETTINGS = {
     "CGO_ENABLED": "0",

@@ -7,7 +7,7 @@ from tempfile import TemporaryDirectory
 
 from msgspec.structs import replace
 
-from raftcore.cluster.viewers import viewer
+from raftcore.cluster.api.viewers import viewer
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.grade import OTHER_CALL, grade_solution, no_points
 from raftcore.course.grading.report import Report
@@ -19,8 +19,8 @@ from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup
 from raftcore.course.submissions.source_text import SourceCell, read_submission
-from raftcore.user_code.timeout import limited
-from raftcore.vocabulary.errors import ControlError, RuleError
+from raftcore.errors import ControlError, RuleError
+from raftcore.user_code.common.timeout import limited
 
 MAX_BYTES = 20_000_000
 """The maximum total size of notebooks and Python files, which are parsed outside the sandbox."""

@@ -10,7 +10,7 @@ from msgspec import Struct
 
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.submissions.definitions import Definition
-from raftcore.vocabulary.errors import UNREADABLE
+from raftcore.errors import UNREADABLE
 
 
 class LastGraded(Struct, frozen=True):

@@ -7,12 +7,12 @@ from typing import Any
 
 from raftcore._support.console import call_unattended
 from raftcore._support.source_lines import code_of, is_user_module
+from raftcore.arguments.public import public_function
 from raftcore.course import grading
 from raftcore.course.grading.grade import find_exercise, no_points
 from raftcore.course.submissions.definitions import NotFound, check_imports, find_definition
 from raftcore.course.submissions.last_graded import LastGraded, code_digest, remember
 from raftcore.course.submissions.source_text import SourceCell, parsed, read_submission
-from raftcore.vocabulary.public import public_function
 
 
 @public_function

@@ -25,8 +25,8 @@ from raftcore.course.submissions.project_program import SubmittedProgram
 from raftcore.course.submissions.resemblance import remarks
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup
+from raftcore.errors import RuleError
 from raftcore.fuzz.failure import has_timed_out
-from raftcore.vocabulary.errors import RuleError
 
 SERVER_S = 20
 """The limit on a server's processor time, from its start to its crash.

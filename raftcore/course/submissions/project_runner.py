@@ -17,11 +17,11 @@ import msgspec
 
 from raftcore._support.console import disable_breakpoints
 from raftcore.course.project.python_loader import STEP_S, load_node
+from raftcore.errors import RuleError
 from raftcore.nodes.errors import checked_output
 from raftcore.nodes.node import new_node, step_node
 from raftcore.nodes.wire import input_from_json, to_json
-from raftcore.user_code.errors import error_at, raised_error, rule_wrapper, running_place
-from raftcore.vocabulary.errors import RuleError
+from raftcore.user_code.common.errors import error_at, raised_error, rule_wrapper, running_place
 
 MAX_SENTENCE = 2_000
 

@@ -8,9 +8,9 @@ import os
 from pathlib import Path
 
 from raftcore._support.stopwatch import Stopwatch
+from raftcore.errors import RuleError
 from raftcore.nodes.errors import timeout_error
 from raftcore.nodes.program import ProgramProcess
-from raftcore.vocabulary.errors import RuleError
 
 WHOLE_S = 600.0
 """The limit on real time for one exercise or one part of the project, including its replay."""

@@ -27,9 +27,10 @@ from raftcore.checks.liveness.convergence import (
     works_off_backlog,
 )
 from raftcore.checks.liveness.overdue import gave_up
-from raftcore.cluster.cluster import Cluster, simulation_of
-from raftcore.cluster.scripting import run_until_view
-from raftcore.cluster.sim_client import SubmittedCommand
+from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.clients.sim_client import SubmittedCommand
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached
 from raftcore.explain.eligible_leaders import eligible_leaders, guarantees_leader
 from raftcore.fuzz.application import has_application
 from raftcore.statemachine.command_text import format_command
@@ -37,7 +38,6 @@ from raftcore.trace.identity import is_behaviour
 from raftcore.trace.view import ClusterView, idle_clients
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
-from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.events import Completed, MessageDropped
 
 PROBE_KEY = "answered"

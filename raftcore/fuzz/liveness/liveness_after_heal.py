@@ -6,6 +6,7 @@ leader's log.
 
 from collections.abc import Collection
 
+from raftcore.arguments.public import public_function
 from raftcore.checks.liveness.convergence import (
     CONVERGENCE,
     CONVERGING,
@@ -16,8 +17,9 @@ from raftcore.checks.liveness.convergence import (
     snapshot_ms,
     still_catches_up,
 )
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import owns_clock, run_until_view
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import owns_clock, run_until_view
+from raftcore.errors import ConditionNotReached
 from raftcore.explain.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.fuzz.liveness.availability import (
     NOT_APPLICABLE,
@@ -32,8 +34,6 @@ from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.actions import TIMING, FlipBit
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import ConditionNotReached
-from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority
 
 STABLE_LEADER_TIMEOUTS = 4

@@ -4,7 +4,7 @@ The other liveness checks restart all servers, so they pass even if a commit nee
 """
 
 from raftcore.checks.liveness.convergence import NotConverged
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.fuzz.liveness.availability import LivenessResult, ProbeClients
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.quorum import majority

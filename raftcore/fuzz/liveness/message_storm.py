@@ -8,9 +8,9 @@ number of messages.
 
 from collections.abc import Collection
 
-from raftcore.cluster.cluster import Cluster, simulation_of
-from raftcore.user_code.supervisor import runaway_sentence
-from raftcore.vocabulary.errors import RuleError
+from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.errors import RuleError
+from raftcore.user_code.common.supervisor import runaway_sentence
 
 USUAL_MESSAGES = 5_000
 """Few random runs of correct servers have more messages between servers.

@@ -17,12 +17,12 @@ from raftcore.checks.liveness.convergence import (
     check_convergence,
     convergence_limit_ms,
 )
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.errors import ControlError
 from raftcore.fuzz.liveness.availability import check_clients_answered
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import SERVER_CLASS
-from raftcore.vocabulary.errors import ControlError
 
 ATTEMPTS = 3
 """How often a request is made.

@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from raftcore.checks.liveness.convergence import CONVERGENCE, most_in_flight
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import REPLICATE, SNAPSHOT, FollowerState, Index, ServerId
 from raftcore.vocabulary.config import Config

@@ -12,12 +12,15 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.console import unattended
+from raftcore.arguments.public import public_class
 from raftcore.checks.causes import Cause, Diagnosis
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import Cluster, simulation_of
-from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code, settings_code
+from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.codegen import INDENT, NONE_REFUSED, Refused, as_code, settings_code
+from raftcore.errors import RaftLabError, RuleError
+from raftcore.formats.scenario import Scenario
 from raftcore.fuzz.application import TERMINATION, custom_properties
 from raftcore.fuzz.failure import is_endless
 from raftcore.fuzz.reports.run_statistics import ALL_PROPERTIES
@@ -27,9 +30,6 @@ from raftcore.fuzz.termination import expected_to_finish
 from raftcore.user_code.determinism import NONDETERMINISTIC
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import SetDisk, StartWorkload
-from raftcore.vocabulary.errors import RaftLabError, RuleError
-from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.wording import counted
 
 # A notebook shows only this many lines from the start and from the end of a long counterexample.

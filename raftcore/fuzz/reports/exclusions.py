@@ -6,10 +6,10 @@ from typing import Self
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
+from raftcore.arguments.scalars import int_argument
+from raftcore.errors import ConfigError
+from raftcore.formats.scenario import SMALL_CLUSTER
 from raftcore.fuzz.reports.run_statistics import ALL_PROPERTIES
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import int_argument
-from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from raftcore.vocabulary.step_rules import SafetyRule
 from raftcore.vocabulary.validation import as_list
 

@@ -19,7 +19,7 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 from raftcore.vocabulary.wording import counted, join_with_and
 
@@ -49,7 +49,7 @@ class RunStatistics:
         endless: The client programs that don't finish with some seed even without faults.
     """
 
-    def __init__(self, known: Facts = Facts.ALL, custom_properties: Iterable[str] = ()) -> None:
+    def __init__(self, known: Known = Known.ALL, custom_properties: Iterable[str] = ()) -> None:
         self.known = known
         self.observed_rules: tuple[str, ...] = ()
         self.runs = 0

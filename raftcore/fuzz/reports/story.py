@@ -8,29 +8,21 @@ trace. An "execution" of a command is the first time that any server applied its
 that was sent again may have several.
 """
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, short_repr
-from raftcore.cluster.client_calls import short_command
+from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS
+from raftcore.formats.scenario import Scenario
 from raftcore.fuzz.reports.changed_parts import Part, changed_parts
 from raftcore.fuzz.sent_commands import Execution, SentCommand, sent_commands
-from raftcore.statemachine.display_text import key_text, value_text
+from raftcore.statemachine.display_text import key_text, short_command, value_text
+from raftcore.told_runs.action_texts import action_texts, describe_action, one_line
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
-    Action,
     CreateServer,
-    MessageAction,
-    Partition,
-    Submit,
-    describe_partition,
 )
-from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.commands import Call, Cas, Changes, Get
-from raftcore.vocabulary.events import Acted, LinkChanged, MessageSent
-from raftcore.vocabulary.messages import label_of
-from raftcore.vocabulary.scenario import Scenario
 
 
 class Step(NamedTuple):
@@ -58,7 +50,7 @@ def planned_steps(scenario: Scenario) -> list[Step]:
     for action in scenario.actions:
         if isinstance(action, CreateServer) and action.server not in servers:
             servers.append(action.server)
-        steps.append(Step(action.at_ms, _describe(action, servers, cut_links=())))
+        steps.append(Step(action.at_ms, describe_action(action, servers, cut_links=())))
     return steps
 
 
@@ -74,31 +66,6 @@ def describe_store(view: ClusterView) -> str:
     server = max(view.servers.values(), key=lambda server: server.last_applied)
     contents = _changes_text(tuple(sorted(server.encoded_store.items())))
     return f"The store of {server.id} at the end: {contents or 'empty'}"
-
-
-def action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
-    """The position and the sentence of each action, apart from commands."""
-    messages: dict[int, MessageSent] = {}
-    cut_links: set[tuple[Address, Address]] = set()
-    for position, event in enumerate(trace):
-        if type(event) is MessageSent:
-            messages[event.id] = event
-        elif type(event) is LinkChanged and event.link.up:
-            cut_links.discard((event.source, event.target))
-        elif type(event) is LinkChanged:
-            cut_links.add((event.source, event.target))
-        elif type(event) is Acted and not isinstance(event.action, Submit):
-            servers = trace.view_after(position).servers
-            if isinstance(event.action, MessageAction):
-                message = _message_text(messages[event.action.message])
-                yield position, event.action.describe(message)
-            else:
-                yield position, _describe(event.action, servers, cut_links)
-
-
-def _message_text(event: MessageSent) -> str:
-    kind = _shorten(label_of(event.message))
-    return f"the {kind} from {event.source} to {event.target}"
 
 
 def _command_texts(command: SentCommand) -> Iterator[tuple[int, str]]:
@@ -140,7 +107,7 @@ def _outcome(sent_command: SentCommand) -> str:
     elif result.ok and result.value is not None:
         text += f": {value_text(result.value, LONGEST_VALUE)}"
     elif result.value is not None:  # the reason for the refusal or failure, as plain text
-        text += f": {_shorten(result.value)}"
+        text += f": {one_line(result.value)}"
     # A result that is not the answer comes from a server, and never reached the client.
     is_known_to_client = result is sent_command.answer
     if is_known_to_client:
@@ -164,26 +131,9 @@ def _store_changes(commands: Iterable[SentCommand]) -> Iterator[tuple[int, Chang
 
 def _changes_text(changes: Changes) -> str:
     texts = [
-        _shorten(f"{key} is absent" if value is None else f"{key} = {value_text(value)}")
+        one_line(f"{key} is absent" if value is None else f"{key} = {value_text(value)}")
         for key, value in changes[:MAX_ITEMS]
     ]
     if len(changes) > MAX_ITEMS:
         texts.append(f"and {len(changes) - MAX_ITEMS:,} more")
     return ", ".join(texts)
-
-
-def _shorten(text: str) -> str:
-    return short_repr(text.replace("\n", r"\n"), LONGEST_VALUE, show=str)
-
-
-def _describe(
-    action: Action, servers: Collection[ServerId], cut_links: Collection[tuple[Address, Address]]
-) -> str:
-    """The action's sentence, given the servers that exist and the links that are cut before it."""
-    match action:
-        case Partition():
-            return describe_partition(action, servers, cut_links)
-        case Submit():
-            return action.describe(short_command(action.command))
-        case _:
-            return action.describe()

@@ -11,12 +11,12 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from random import Random
 
-from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.fuzz.runs.split_brain_nemesis import SplitBrainNemesis
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Command, ReadMode
-from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.quorum import majority
 
 OnServer = Callable[[ServerId], object]

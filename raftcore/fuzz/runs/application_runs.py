@@ -11,7 +11,8 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.api.cluster import simulation_of
+from raftcore.errors import ConditionNotReached
 from raftcore.fuzz.liveness.liveness_after_heal import heal_all
 from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.fuzz.runs.guided_run import GuidedRun, run_type_of
@@ -20,7 +21,6 @@ from raftcore.fuzz.runs.random_run import RandomRun, never_stop
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import client_names
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConditionNotReached
 
 STALLS_MS = (3_000, 12_000, 33_000, 66_000, 130_000, 310_000)
 """The possible lengths of a stall. Each is a little longer than a common length of a lease."""

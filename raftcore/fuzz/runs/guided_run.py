@@ -13,7 +13,8 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.api.cluster import simulation_of
+from raftcore.errors import ConditionNotReached
 from raftcore.fuzz.application import has_application
 from raftcore.fuzz.liveness.liveness_after_heal import reconnect_all
 from raftcore.fuzz.runs.aimed_faults import AimedFaults
@@ -23,7 +24,6 @@ from raftcore.fuzz.runs.quick_restarts import QuickRestarts
 from raftcore.fuzz.runs.random_run import RandomRun, never_stop
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConditionNotReached
 
 ROUNDS = (4, 8, 16, 32)
 """The possible numbers of random actions. Most bugs need few, and a short run shrinks fast."""

@@ -5,12 +5,12 @@ Earlier in a run, the next election would restart the operation, and hide that i
 
 from contextlib import suppress
 
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.fuzz.liveness.liveness_after_heal import heal_all
 from raftcore.fuzz.runs.fault_injector import FaultInjector
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.basic_types import SNAPSHOT, ServerId
-from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.events import ProgressChanged
 
 SNAPSHOTS = 5

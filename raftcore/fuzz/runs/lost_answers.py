@@ -8,12 +8,12 @@ messages change when a run is shrunk.
 from collections import Counter
 from random import Random
 
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ClientId
-from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.events import Completed, MessageSent
 from raftcore.vocabulary.messages import ClientReply
 

@@ -12,14 +12,14 @@ from contextlib import suppress
 from itertools import permutations
 from random import Random
 
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached
 from raftcore.explain.connectivity import voters_for
 from raftcore.explain.eligible_leaders import has_quorum_from
 from raftcore.fuzz.liveness.liveness_after_heal import heal_all
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.errors import ConditionNotReached
 
 
 def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:

@@ -6,11 +6,11 @@ since the server usually stays down until its promise no longer matters.
 
 from contextlib import suppress
 
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.api.cluster import simulation_of
+from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.fuzz.runs.split_brain_nemesis import SplitBrainNemesis
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.quorum import majority
 
 

@@ -13,10 +13,12 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore._support.portable_math import power
-from raftcore.cluster.cluster import AnyRules, Cluster
-from raftcore.cluster.cluster_checks import CheckLevel
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.api.cluster import AnyRules, Cluster
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.cluster.engine.cluster_checks import CheckLevel
+from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.explain.eligible_leaders import guarantees_leader
+from raftcore.formats.scenario import SMALL_CLUSTER
 from raftcore.fuzz.runs.fault_injector import REQUESTERS, WRITERS, FaultInjector
 from raftcore.fuzz.runs.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.runs.initial_logs import random_logs
@@ -29,9 +31,7 @@ from raftcore.vocabulary.actions import StartWorkload
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.commands import VERBS, Command, Get, ReadMode
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.regions import placed_servers
-from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from raftcore.vocabulary.timing import broadcast_ms
 
 STEPS_PER_RUN = 60

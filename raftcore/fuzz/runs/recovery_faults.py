@@ -7,14 +7,14 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from raftcore.checks.liveness.convergence import CONVERGING, check_convergence
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.fuzz.liveness.liveness_after_heal import heal_all
 from raftcore.fuzz.lost_writes import may_lose_after
 from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.fuzz.runs.last_faults import SNAPSHOTS, LastFaults
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.events import Completed, ProgressChanged, Synced
 
 PROBABILITY = 0.85

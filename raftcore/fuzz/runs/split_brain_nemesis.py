@@ -9,13 +9,13 @@ for a source of faults) looks at the state of the cluster first.
 from collections.abc import Callable
 from contextlib import suppress
 
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.fuzz.liveness.liveness_after_heal import reconnect_all
 from raftcore.fuzz.runs.fault_injector import FaultInjector
 from raftcore.trace.view import LEADERSHIP, ClusterView, ServerView
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.commands import ReadMode
-from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.quorum import has_majority
 
 PARTITION_ATTEMPTS = 20

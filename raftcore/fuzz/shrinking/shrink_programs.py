@@ -12,7 +12,8 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import AnyRules
+from raftcore.cluster.api.cluster import AnyRules
+from raftcore.formats.scenario import Scenario
 from raftcore.fuzz.application import TERMINATION, programs_in
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import counted_replay
@@ -34,7 +35,6 @@ from raftcore.vocabulary.actions import (
     client_names,
 )
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.wording import counted
 
 ATTEMPTS_PER_STEP = 5

@@ -27,6 +27,7 @@ from raftcore.checks.causes import (
     Cause,
 )
 from raftcore.checks.violation import Violation
+from raftcore.errors import RUNAWAY
 from raftcore.facts.reach import is_running, reachable_voters
 from raftcore.nodes.diagnosis.exchanges import (
     join_sentences,
@@ -43,9 +44,8 @@ from raftcore.trace.view import ClusterView, latest_leader_among
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
-from raftcore.vocabulary.errors import RUNAWAY
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply, PreVote
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -169,7 +169,7 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     events = trace[: trace.position_at(at_ms)]
     group = _group(view, failure)
     # Each branch sets `departure`, the step to blame, and `traffic`, a summary of the messages.
-    can_read_messages = view.known >= Facts.FIGURE_2
+    can_read_messages = view.known >= Known.FIGURE_2
     if kind == DEPOSED:
         departure = _held_lock(view, group) or _why_deposed(trace, events, group)
         if departure is None:

@@ -10,7 +10,7 @@ from raftcore.checks.causes import Cause
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.step_rules import ProgressRule
 
 
@@ -28,7 +28,7 @@ def unused_majority(events: Sequence[ev.Event], view: ClusterView) -> Cause | No
 
 def _uncommitted_entry(events: Sequence[ev.Event], leader: ServerView) -> Cause | None:
     """Blame the first entry that the leader has appended since it last committed or won."""
-    if leader.known < Facts.FIGURE_2:  # it does not report its commitIndex
+    if leader.known < Known.FIGURE_2:  # it does not report its commitIndex
         return None
     append_ms = None
     for event in reversed(events):

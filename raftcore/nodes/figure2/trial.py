@@ -15,12 +15,12 @@ from math import inf
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.errors import RuleError
 from raftcore.nodes import protocol
 from raftcore.nodes.figure2.needs import Fields, checked_rules
 from raftcore.nodes.figure2.rpcs import Request, note_reply, read_request, unknown_fields
 from raftcore.nodes.protocol import OpaqueOutput, RunningNode
 from raftcore.vocabulary.basic_types import Index, ServerId
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntries, Opaque, RequestVote
 from raftcore.vocabulary.node_format import CommandWithTerm
 from raftcore.vocabulary.opaque_notes import first_commands, read_reply

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.staging import elect, settle
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev

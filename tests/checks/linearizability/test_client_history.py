@@ -10,9 +10,9 @@ from msgspec.structs import replace
 from raftcore import PRODUCTION, Cluster, Config, ReadMode
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation, history
+from raftcore.errors import CommandError
 from raftcore.recording import Recording
 from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Append, Cas, Delete, Get, Set
-from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed, Invoked, MessageSent
 from raftcore.vocabulary.reasons import Reason
 

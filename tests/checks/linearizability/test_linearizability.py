@@ -25,8 +25,8 @@ from raftcore.checks.linearizability import (
     checker,
 )
 from raftcore.checks.linearizability.model import Impossible, value_after
+from raftcore.errors import ConfigError, UnknownOutcomeError
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, KeyCommand, Set
-from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 
 FOLDER = SHARED / "porcupine"
 

@@ -27,10 +27,10 @@ from raftcore.checks.state_invariants.two_state import (
     check_step,
     summarize_server,
 )
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus.state import NodeState
+from raftcore.errors import ConfigError
 from raftcore.fuzz.runs.random_run import RandomRun
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 NAMES = {invariant.name for invariant in STATE_INVARIANTS}

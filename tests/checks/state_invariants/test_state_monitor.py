@@ -9,8 +9,9 @@ import pytest
 from helpers.node_states import NOW_MS, THREE, follower, leader, leader_state
 
 from raftcore import PRODUCTION, Cluster, Config
+from raftcore.arguments.scalars import LONGEST_MS
 from raftcore.checks.state_invariants.state_monitor import StateMonitor
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus.log import Log
 from raftcore.consensus.state import NodeState
 from raftcore.trace.trace import Trace
@@ -21,7 +22,6 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, Entry, Message, RequestVoteReply
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
-from raftcore.vocabulary.scalars import LONGEST_MS
 
 NOBODY = Configuration()
 

@@ -6,10 +6,10 @@ from contextlib import suppress
 import pytest
 
 from raftcore import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.course.challenges import CHALLENGES, Judgement, verify
+from raftcore.errors import RaftLabError
 from raftcore.vocabulary.commands import Get, ReadMode
-from raftcore.vocabulary.errors import RaftLabError
 
 SHORTER_IN_CODE = {"All servers replaced", "Fast failover"}
 """In Python, one action does what takes two in the lab."""

@@ -13,11 +13,11 @@ from raftcore import Cluster
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.challenges.attempt import Attempt
 from raftcore.course.challenges.challenge import Start
+from raftcore.errors import RaftLabError
 from raftcore.trace.fold import apply_event
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.commands import Get, ReadMode
-from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.events import (
     AppendRefused,
     Applied,

@@ -12,9 +12,9 @@ from raftcore import Cluster
 from raftcore.bugs.elections import never_hear_leader
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges import CHALLENGES, verify
+from raftcore.errors import ConfigError
 from raftcore.recording import Recording
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.errors import ConfigError
 
 CHALLENGE = CHALLENGES["Two leaders"]
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftcore.course import CHALLENGES, EXERCISES, QUESTIONS
-from raftcore.course.classroom.course_file import load_modules
+from raftcore.course.classroom.teacher.course_file import load_modules
 
 
 @pytest.fixture(autouse=True)

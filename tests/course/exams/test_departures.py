@@ -14,9 +14,9 @@ from raftcore import Cluster, RuleError, Rules
 from raftcore.course.exams.departures import DepartureNote, Departures
 from raftcore.course.exams.harm_runs import HarmRun, Stage
 from raftcore.course.exams.rule_changes import SETTINGS_BY_RULE, TEXTBOOK
-from raftcore.fuzz.reports.terms.chapter import captions
-from raftcore.fuzz.reports.terms.facts import Note
-from raftcore.fuzz.reports.terms.teller import tell_terms
+from raftcore.told_runs.chapter import captions
+from raftcore.told_runs.incidents import Note
+from raftcore.told_runs.teller import tell_terms
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.messages import AppendEntries, RequestVote

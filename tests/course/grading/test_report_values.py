@@ -16,10 +16,10 @@ from raftcore.course.grading.grade import Comparison
 from raftcore.course.grading.path_listing import MAX_ROWS, record_path
 from raftcore.course.grading.recorded_calls import recorded_calls
 from raftcore.course.grading.solution import Solution
-from raftcore.user_code.departure_text import difference_table
-from raftcore.user_code.guard import guarded
+from raftcore.errors import RuleError
+from raftcore.user_code.rules.departure_text import difference_table
+from raftcore.user_code.rules.guard import guarded
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import ClientRequest, Entry
 

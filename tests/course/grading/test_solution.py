@@ -14,8 +14,8 @@ from raftcore.course.grading.exercise import RecordedCall
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.recorded_calls import recorded_calls
 from raftcore.course.grading.solution import Endless, Solution, Ungradable
-from raftcore.user_code import guard
-from raftcore.user_code.comparison import RuleCall
+from raftcore.user_code.rules import guard
+from raftcore.user_code.rules.comparison import RuleCall
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.persistent_state import HardState

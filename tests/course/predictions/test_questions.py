@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
 from raftcore.course.predictions import QUESTIONS, Prediction
 from raftcore.course.predictions.answers import Number
-from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.errors import ConfigError, ControlError
 
 
 def wrong_answers(prediction: Prediction) -> Mapping[object, str]:

@@ -16,9 +16,9 @@ from raftcore.course.predictions.bank.breaking import AVAILABILITY
 from raftcore.course.predictions.bank.persistence import SLOW_MS
 from raftcore.course.predictions.bank.safety import holders, majority_index
 from raftcore.course.predictions.situations import running_groups
+from raftcore.errors import ControlError
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import ReadMode
-from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.quorum import majority
 
 

@@ -11,7 +11,7 @@ from helpers import classes
 from raftcore import FIGURE_2, Cluster
 from raftcore.course.predictions import Prediction, saved_answers, score
 from raftcore.course.predictions.saved_answers import load_answers, save_answer
-from raftcore.vocabulary.errors import FileError
+from raftcore.errors import FileError
 
 QUESTION = "Who can win the election?"
 

@@ -24,11 +24,11 @@ from raftcore.course import grade_project
 from raftcore.course.project import PARTS, no_points, points
 from raftcore.course.project.parts import weights_of
 from raftcore.course.project.tested_rules import TESTED_RULES
+from raftcore.errors import ConfigError, ControlError
 from raftcore.nodes import AppendEntries, RequestVote, Role
 from raftcore.nodes.protocol import Output, State
 from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.errors import ConfigError, ControlError
 
 PROJECT = LABS / "project"
 IS_COURSE_CHECK = "COURSE_TOOLS" in os.environ

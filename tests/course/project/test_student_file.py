@@ -16,7 +16,7 @@ from solutions import project_part_1
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS
 from raftcore.course import grade_project, load_raft
-from raftcore.vocabulary.errors import ConfigError, RuleError
+from raftcore.errors import ConfigError, RuleError
 from raftcore.workers import pack
 
 GO_START = "r.role = Follower"

@@ -8,12 +8,12 @@ from helpers.notebooks import code_cells
 from helpers.paths import PLAIN_RAFT
 
 from raftcore.course import grade_project
-from raftcore.course.classroom.course_file import load_course
-from raftcore.course.classroom.handout import write_handout
-from raftcore.course.classroom.tasks import Settings
+from raftcore.course.classroom.common.tasks import Settings
+from raftcore.course.classroom.teacher.course_file import load_course
+from raftcore.course.classroom.teacher.handout import write_handout
 from raftcore.course.project.parts import Part
 from raftcore.course.submissions.sandbox import Sandbox
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 
 CHANGED = "points.elections = { safety = 2, first-election = 5 }"
 

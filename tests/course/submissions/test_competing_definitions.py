@@ -9,7 +9,7 @@ from helpers.classes import write_files
 from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
 
-from raftcore.course.classroom.handout import _exercise_cells, _notebook
+from raftcore.course.classroom.teacher.handout import _exercise_cells, _notebook
 from raftcore.course.grading import EXERCISES, Exercise
 from raftcore.course.submissions.definitions import NotFound, find_definition, find_function
 from raftcore.course.submissions.exercise_grading import grade_exercise

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs.availability import lead_without_no_op, never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus.extensions.reads import answer_read
 from raftcore.consensus.replication import (
     advance_commit_index,

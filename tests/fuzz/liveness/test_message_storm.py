@@ -9,10 +9,10 @@ from helpers.random_runs import random_runs
 from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
+from raftcore.errors import RuleError
 from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.liveness import message_storm
-from raftcore.user_code import supervisor
-from raftcore.vocabulary.errors import RuleError
+from raftcore.user_code.common import supervisor
 from raftcore.vocabulary.messages import AppendEntriesReply
 
 

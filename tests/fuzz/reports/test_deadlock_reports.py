@@ -8,12 +8,12 @@ from msgspec.structs import asdict
 
 from raftcore import Cluster, Config
 from raftcore.checks.violation import Violation
+from raftcore.errors import RuleError
 from raftcore.fuzz import Counterexample, hunt, silent
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import replay
 from raftcore.fuzz.runs.random_run import RandomRun
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.errors import RuleError
 from tests.helpers.mentions import Mentions
 
 POLL_MS = 10_000

@@ -8,11 +8,11 @@ import pytest
 from IPython.lib.pretty import pretty
 
 from raftcore import Cluster, Refused
+from raftcore.errors import RuleError
 from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.reports.story import steps_of
 from raftcore.fuzz.runs.guided_run import run_type_of
-from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import Acted
 from tests.helpers.transfers import SETUP, money_is_kept, open_bank, transfer
 

@@ -10,6 +10,7 @@ from helpers.seeds import seeds
 from raftcore import Config
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.liveness.convergence import why_not_converged
+from raftcore.errors import ConfigError
 from raftcore.fuzz import FaultMix, hunt, runner
 from raftcore.fuzz.liveness import liveness_after_heal
 from raftcore.fuzz.liveness.liveness_after_heal import why_not_live_after_heal
@@ -17,7 +18,6 @@ from raftcore.fuzz.reports.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed
 from raftcore.fuzz.runs.guided_run import GuidedRun
 from raftcore.fuzz.runs.random_run import RandomRun
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import MessageDropped
 from raftcore.vocabulary.reasons import Reason
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import Reason, election
 from raftcore.consensus.extensions import membership
 from raftcore.consensus.state import NodeState

@@ -11,9 +11,10 @@ from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
+from raftcore.errors import CorruptLogError
 from raftcore.fuzz import silent
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize
@@ -34,7 +35,6 @@ from raftcore.vocabulary.actions import (
 )
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.errors import CorruptLogError
 from raftcore.vocabulary.messages import Entry, RequestVote, RequestVoteReply
 from raftcore.vocabulary.persistent_state import Session
 

@@ -10,12 +10,12 @@ from helpers.mentions import Mentions
 import widgets
 from raftcore import Cluster
 from raftcore.actions import Crash
-from raftcore.cluster.shared_run import SharedRun
+from raftcore.cluster.api.shared_run import SharedRun
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.challenges.challenge import name_action
+from raftcore.errors import ConfigError
 from raftcore.recipes import RECIPES
 from raftcore.staging import cluster_with_leader
-from raftcore.vocabulary.errors import ConfigError
 from widgets.course import Challenge
 from widgets.course.challenge.challenge_panel import ChallengePanel
 from widgets.play.player_commands import handle_command

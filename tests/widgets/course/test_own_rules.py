@@ -17,15 +17,15 @@ from solutions.exercises import solutions
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore._support.lab_files import LABS
 from raftcore.consensus.state import NodeState
-from raftcore.course.classroom.course_file import Assignment, Course
-from raftcore.course.classroom.handout import write_handout
+from raftcore.course.classroom.teacher.course_file import Assignment, Course
+from raftcore.course.classroom.teacher.handout import write_handout
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Grade, Report
 from raftcore.course.grading.cluster_runs import run_that_stops
 from raftcore.course.grading.first_difference import run_before_difference
 from raftcore.course.grading.solution import Solution
+from raftcore.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.actions import Submit, SwapRules
 from raftcore.vocabulary.commands import Get, Set
-from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import AppendRefused
 from raftcore.vocabulary.messages import AppendEntriesReply, RequestVote, RequestVoteReply
 from widgets import Lab, Step, Story

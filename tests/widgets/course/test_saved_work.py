@@ -11,7 +11,7 @@ from helpers.seeds import seeds
 
 from raftcore import Cluster, ConfigError, ControlError, Recording
 from raftcore.course import CHALLENGES, ChallengeSpec, cluster_with_leader, verify
-from raftcore.course.classroom.homework import grade_challenge, grade_question
+from raftcore.course.classroom.common.homework import grade_challenge, grade_question
 from raftcore.course.student_seed import student_seed
 from widgets.course import Challenge, predict
 from widgets.course.prediction.prediction_widget import PredictionWidget

@@ -4,9 +4,9 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from raftcore.errors import ConfigError
 from raftcore.study.parameters import grid, labels
 from raftcore.study.published import Line
-from raftcore.vocabulary.errors import ConfigError
 from widgets.figures import distributions, sweep
 
 TABLE = pd.DataFrame(

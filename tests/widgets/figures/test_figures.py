@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from plotly.graph_objects import Figure
 
 from raftcore import Cluster, Config
+from raftcore.errors import ConfigError
 from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.recording.recording import Recording
 from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import (
     Committed,
     Crashed,

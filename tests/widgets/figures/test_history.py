@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from raftcore import PRODUCTION, Cluster, Config
 from raftcore.checks.linearizability import history
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 from widgets.figure_colours import CLEAR, RED
 from widgets.figures.background import background_of
 from widgets.figures.history import PALE_OPACITY, history_figure, moments

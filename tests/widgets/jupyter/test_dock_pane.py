@@ -3,7 +3,7 @@
 import pytest
 
 from raftcore import Cluster
-from raftcore.vocabulary.errors import ControlError
+from raftcore.errors import ControlError
 from widgets import Lab
 from widgets.jupyter.dock_pane import dock_pane
 

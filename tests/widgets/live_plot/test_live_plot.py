@@ -14,7 +14,7 @@ from helpers.screen_runs import eight_commands, first_write, long_run, two_leade
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 from widgets import Lab, LivePlot, figures
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs

@@ -5,7 +5,7 @@ import sys
 
 from raftcore import Cluster
 from raftcore._support import progress_line
-from raftcore.cluster import run_progress
+from raftcore.cluster.engine import run_progress
 from widgets import to_html
 
 

@@ -18,7 +18,7 @@ from helpers.mentions import Mentions
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.recording.recording import Recording
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import MessageDropped, MessageSent, RoleChanged

@@ -12,11 +12,11 @@ from helpers.slow_motion import RandomPace
 from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, ConditionNotReached, Rules
-from raftcore.cluster.client_api import Client
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.api.client_api import Client
+from raftcore.cluster.api.cluster import simulation_of
 from raftcore.course import CHALLENGES
+from raftcore.errors import RaftLabError
 from raftcore.fuzz import why_not_live, why_not_live_after_heal
-from raftcore.vocabulary.errors import RaftLabError
 from widgets import Lab
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command

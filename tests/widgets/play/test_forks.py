@@ -9,10 +9,10 @@ from helpers.playheads import forked
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
-from raftcore.cluster import run_progress
+from raftcore.cluster.engine import run_progress
+from raftcore.errors import ControlError
 from raftcore.recording import Recording
 from raftcore.vocabulary.actions import Crash, Restart
-from raftcore.vocabulary.errors import ControlError
 from widgets import Lab
 from widgets.play import schedule
 from widgets.play.branch import Branch

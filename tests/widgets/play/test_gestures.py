@@ -14,10 +14,10 @@ from msgspec.structs import replace
 
 from raftcore import Cluster, Recording, Rules, Scenario
 from raftcore.actions import Crash
-from raftcore.cluster.client_api import Client
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.api.client_api import Client
+from raftcore.cluster.api.cluster import simulation_of
 from raftcore.course import CHALLENGES, ChallengeSpec, verify
-from raftcore.vocabulary.scenario import gesture_numbers
+from raftcore.formats.scenario import gesture_numbers
 from widgets import Lab
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, ReadMode
 from raftcore.checks.monitor import Monitor
-from raftcore.cluster.simulation import Simulation
+from raftcore.cluster.engine.simulation import Simulation
 from raftcore.trace.fold import FOLDS
 from raftcore.trace.selection import Selection
 from raftcore.vocabulary.events import MessageSent

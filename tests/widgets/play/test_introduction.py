@@ -10,9 +10,9 @@ import pytest
 from helpers.mentions import Mentions
 
 from raftcore import Cluster
+from raftcore.errors import ConfigError
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab
 from widgets.play import player as player_module
 from widgets.play.opening import skip_to_first_election

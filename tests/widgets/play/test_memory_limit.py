@@ -6,7 +6,7 @@ import pytest
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.errors import ConfigError
 from widgets import Lab
 from widgets.play import memory_limit
 from widgets.play.memory_limit import LIMIT_VARIABLE, MemoryLimit, used_mb

@@ -29,7 +29,7 @@ def notice_after_fork(recording: Recording) -> str:
 
 def test_a_fork_of_a_run_that_was_corrected_has_a_notice():
     with pytest.warns(UserWarning, match="workloads"):
-        recording = Recording.load(ROOT / "tests/cluster/written_by_0.5.0/workload.parquet")
+        recording = Recording.load(ROOT / "tests/formats/written_by_0.5.0/workload.parquet")
     assert notice_after_fork(recording) == Mentions("recording … version … differ")
 
 

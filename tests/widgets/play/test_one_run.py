@@ -10,11 +10,11 @@ from helpers.seeds import seeds
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
-from raftcore.cluster.client_operation import ClientOperation
-from raftcore.cluster.run_switching import switch_run
+from raftcore.cluster.api.client_operation import ClientOperation
+from raftcore.cluster.control.run_switching import switch_run
+from raftcore.errors import CommandError, ControlError, ServerNotFound
 from raftcore.recording import Recording
 from raftcore.trace.handle import fixed_run
-from raftcore.vocabulary.errors import CommandError, ControlError, ServerNotFound
 from widgets import Lab, PlaybackBar, Replay, Ring, Step, Story
 from widgets.play.player_commands import handle_command
 

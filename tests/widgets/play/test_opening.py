@@ -3,7 +3,7 @@
 import pytest
 
 from raftcore import Cluster, Config
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.vocabulary.actions import Crash
 from widgets.play.opening import LEAD_MS, skip_to_first_election
 from widgets.play.speed import DEFAULT_SPEED

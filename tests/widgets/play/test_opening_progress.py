@@ -7,7 +7,7 @@ import pytest
 
 from raftcore import Cluster
 from raftcore._support import progress_line
-from raftcore.cluster import run_progress
+from raftcore.cluster.engine import run_progress
 from widgets import Lab
 
 

@@ -12,7 +12,7 @@ from helpers.waiting import wait_until
 
 from raftcore import Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.vocabulary.errors import ConfigError, ControlError, ServerNotFound
+from raftcore.errors import ConfigError, ControlError, ServerNotFound
 from widgets import Lab
 from widgets.play.branch import Branch
 from widgets.play.frame import LabState

@@ -5,7 +5,7 @@ from helpers.frame_list import FrameList
 from helpers.playheads import forked, recorded
 
 from raftcore import Cluster, Rules
-from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError
+from raftcore.errors import ConfigError, ControlError, RuleError
 from widgets.play.branch import Branch, moment_after, moment_before
 from widgets.play.frame import Frame, LabState
 from widgets.play.frame_source import MAX_EVENTS, FrameSource

@@ -7,8 +7,8 @@ from threading import Thread
 import pytest
 
 from raftcore import Cluster, Scenario
+from raftcore.errors import ControlError
 from raftcore.recording import Recording
-from raftcore.vocabulary.errors import ControlError
 from widgets import Lab
 from widgets.play import share
 from widgets.play.player import Player

@@ -11,7 +11,7 @@ from helpers.view_builders import CUT, cluster_view, server, split_brain
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.explain import why_no_leader
 from raftcore.staging import NO_TIMEOUTS, with_logs
 from raftcore.trace.view import ClusterView, ServerView

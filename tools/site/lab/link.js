@@ -6,7 +6,7 @@
  *   challenge?: string, warning?: string }} LinkAnswer
  */
 
-/** MAX_JSON_BYTES and LONGEST_CAPTION of raftcore/cluster/shared_run.py. */
+/** MAX_JSON_BYTES and LONGEST_CAPTION of raftcore/cluster/api/shared_run.py. */
 const MAX_JSON_BYTES = 1 << 20;
 const LONGEST_CAPTION = 500;
 const MOST_SERVERS_DRAWN = 15;

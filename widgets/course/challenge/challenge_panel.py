@@ -16,7 +16,7 @@ from widgets.views.base import View
 from widgets.views.svg import text_svg
 
 if TYPE_CHECKING:
-    from raftcore.course.classroom.saved_run import SavedRun
+    from raftcore.course.classroom.student.saved_run import SavedRun
 
 RETRY_EVERY_S = 3
 """How often a solution that could not be written is tried again."""

@@ -3,7 +3,7 @@
 import re
 
 from raftcore import Cluster
-from raftcore.cluster.run_switching import separate_cluster
+from raftcore.cluster.control.run_switching import separate_cluster
 from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.answers import Choice, Number
 from raftcore.course.predictions.key_moments import KeyMoment

@@ -7,10 +7,10 @@ import ipywidgets
 from IPython.display import display
 
 from raftcore import Cluster
+from raftcore.arguments.public import public_class
 from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
-from raftcore.vocabulary.errors import FileError, RaftLabError
-from raftcore.vocabulary.public import public_class
+from raftcore.errors import FileError, RaftLabError
 from widgets.course.prediction.continuation import continuation_story
 from widgets.course.prediction.prediction import PredictionView
 from widgets.jupyter import cell_outputs

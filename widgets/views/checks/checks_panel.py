@@ -6,6 +6,7 @@ server that runs another Raft implementation, about which the lab knows less. A 
 search for failures, and the lab can replay a run that a hunt has found.
 """
 
+from raftcore.checks.application_checks import ApplicationCheck
 from raftcore.checks.coverage import Situation
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.base import Invariant
@@ -21,7 +22,6 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
-from widgets.play.application_checks import ApplicationCheck
 from widgets.play.frame import Frame
 from widgets.play.run_checker import LINEARIZABLE, CheckReport, UnsafeLeaseReads, ViolationReport
 from widgets.text.error_text import violation_text

@@ -4,9 +4,9 @@ A step is identified by its description, such as "S1 crashes". An action from th
 put into the same words, and looked up among the possible steps.
 """
 
+from raftcore.errors import RaftLabError
 from raftcore.modelcheck import ModelPath
 from raftcore.modelcheck.state import DELIVER, DROP, DUPLICATE, describe_packet
-from raftcore.vocabulary.errors import RaftLabError
 from widgets.assets import read_assets
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame

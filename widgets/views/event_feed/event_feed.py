@@ -5,6 +5,7 @@ It keeps the latest lines of each kind separately, so that heartbeats do not dis
 
 from collections import deque
 
+from raftcore.arguments.public import public_class
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import (
@@ -19,7 +20,6 @@ from raftcore.vocabulary.events import (
     TimerSet,
     VoteDenied,
 )
-from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame

@@ -1,4 +1,4 @@
-"""Facts about the logs, for the lab and for every picture.
+"""What is shown of the logs, for the lab and for every picture.
 
 Logs are searched by bisection, and never read whole. An entry's fate says what will become of it:
 it is safe, it will be overwritten, it is open (either may still happen), or it was skipped as a

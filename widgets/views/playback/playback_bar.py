@@ -10,11 +10,11 @@ from weakref import ref
 
 import traitlets
 
+from raftcore.arguments.public import public_class
 from raftcore.recipes import RECIPES, Recipe
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import AnyEvent
-from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter import busy_kernel, cell_outputs
 from widgets.jupyter.boxes import LayoutLike

@@ -15,8 +15,8 @@ from statistics import median
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.key_moments import (
     KeyMoment,
@@ -34,12 +34,12 @@ from raftcore.course.predictions.situations import (
     pre_vote_text,
     require,
 )
+from raftcore.errors import ConditionNotReached
+from raftcore.formats.scenario import SMALL_CLUSTER
 from raftcore.staging import TASK_CONFIG
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.events import MessageDropped, RoleChanged
-from raftcore.vocabulary.scenario import SMALL_CLUSTER
 from raftcore.vocabulary.timing import timing_problem
 from raftcore.vocabulary.wording import counted
 

@@ -9,14 +9,14 @@ from raftcore import RECIPES, Cluster, Config, Rules
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.linearizability import Verdict
+from raftcore.checks.linearizability.history_checker import BUDGET
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.api.cluster import simulation_of
 from raftcore.vocabulary.messages import RequestVoteReply
 from widgets import Lab
 from widgets.play import run_checker as checking_module
 from widgets.play.frame import Frame
-from widgets.play.history_checker import BUDGET
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.play.run_checker import CheckReport, RunChecker

@@ -7,7 +7,7 @@ import pytest
 from helpers.mentions import Mentions
 
 from raftcore import Cluster, Config
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.staging import cluster_with_leader
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.commands import Get, ReadMode, Set

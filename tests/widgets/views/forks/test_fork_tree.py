@@ -8,8 +8,8 @@ from helpers.playheads import forked
 from helpers.waiting import wait_until
 
 from raftcore import Cluster, Config, diff
+from raftcore.errors import ConfigError, ControlError
 from raftcore.trace.diff import Difference
-from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import QuorumHeard
 from widgets import Lab
 from widgets.play.branch import Branch, Divergence

@@ -4,8 +4,8 @@ import pytest
 from helpers.view_builders import CUT, split_brain
 
 from raftcore import Cluster, Config
+from raftcore.errors import ControlError
 from raftcore.vocabulary.actions import Heal, SetLink
-from raftcore.vocabulary.errors import ControlError
 from widgets.play.commands import describe_command, parse_command
 from widgets.play.frame import Frame
 from widgets.play.run_adapter import ClusterAdapter

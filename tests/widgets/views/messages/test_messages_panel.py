@@ -5,7 +5,7 @@ from dataclasses import dataclass
 import pytest
 
 from raftcore import Cluster, Config
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.messages import RequestVote
 from widgets.play.commands import parse_command

@@ -13,7 +13,7 @@ from helpers.recorded_runs import every_run, run_of
 from wording.judge import Findings
 
 from raftcore import PRODUCTION, Cluster, Config, Rules
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import replication
 from raftcore.staging import by_hand
 from raftcore.trace.trace import Trace

@@ -11,13 +11,13 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster
 from raftcore._support.persistent_map import Map
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
+from raftcore.errors import ControlError
 from raftcore.trace.view import ProgressView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, Role
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageDropped, TransferStarted
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,

@@ -3,7 +3,7 @@
 import pytest
 
 from raftcore import Cluster
-from raftcore.cluster.scripting import run_until_view
+from raftcore.cluster.control.scripting import run_until_view
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
 from widgets.views.space_time.scene import MAX_MESSAGES, scene_of
 from widgets.views.space_time.state import SentMessageState

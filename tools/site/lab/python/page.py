@@ -6,9 +6,9 @@ import ipywidgets
 import traitlets
 
 from raftcore import Cluster
-from raftcore.cluster.cluster import open_shared_run
-from raftcore.cluster.shared_run import SharedRun
-from raftcore.vocabulary.errors import RaftLabError
+from raftcore.cluster.api.cluster import open_shared_run
+from raftcore.cluster.api.shared_run import SharedRun
+from raftcore.errors import RaftLabError
 from widgets import Lab
 from widgets.course import Challenge
 from widgets.play.player import Player

@@ -16,7 +16,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.actions import Crash, CreateServer, SetLink, Submit
 from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 from widgets.text.commands import command_text, done_text
 from widgets.views.narration.sentences import (
@@ -97,7 +97,7 @@ NEW_ROLES = {
 
 def beginning(view: ClusterView) -> Narration:
     """The narration to show while nothing has happened yet."""
-    if view.known < Facts.FIGURE_2:
+    if view.known < Known.FIGURE_2:
         return Narration(
             "These servers report only their term, whether they lead, and what they apply."
         )
@@ -188,7 +188,7 @@ def _narrate_moment(moment: Moment) -> Narration | None:
             continue
         sentence_of = default_sentence
         # Another Raft may report too little for the usual sentence, so use a more cautious one.
-        if default_sentence in opaque.REPLACEMENTS and moment.after.known < Facts.FIGURE_2:
+        if default_sentence in opaque.REPLACEMENTS and moment.after.known < Known.FIGURE_2:
             sentence_of = opaque.REPLACEMENTS[default_sentence]
         for place in reversed(places[kind]):
             event = moment.events[place]

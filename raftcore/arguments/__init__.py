@@ -1,0 +1,1 @@
+"""Checks the arguments that users pass, and gives public names their helpful errors."""

@@ -1,0 +1,1 @@
+"""What acts on a run while time passes: workloads, client programs and the nemesis."""

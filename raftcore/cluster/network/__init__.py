@@ -1,0 +1,1 @@
+"""Simulated time, and the delivery of messages."""

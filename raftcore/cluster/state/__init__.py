@@ -1,0 +1,1 @@
+"""All that a run consists of at one moment (its world), and copies of that."""

@@ -1,0 +1,1 @@
+"""Runs on the teacher's computer: the course file, the handout, grading and its results."""

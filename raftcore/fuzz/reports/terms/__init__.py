@@ -1,1 +1,0 @@
-"""Tells any run term by term: `reducer.py` finds the facts, and `wording.py` words them."""

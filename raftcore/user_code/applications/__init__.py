@@ -1,0 +1,1 @@
+"""Runs what users build on the store: commands, invariants and client programs."""

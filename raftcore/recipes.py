@@ -166,7 +166,7 @@ def pre_vote() -> Cluster:
     ),
 )
 def minority_leader() -> Cluster:
-    cluster = led_by_s1(config=Config(pre_vote=True, leader_guard=True))
+    cluster = led_by_s1(config=Config(pre_vote=True))
     for client in ("C1", "C2"):
         cluster.client(client).set("x", 0)
     cluster.partition(["S1", "S2", "C1"], ["S3", "S4", "S5", "C2"])

@@ -45,7 +45,7 @@ def imported_value(value: Any) -> Any:
 
 def run_lazy_imports(function: FunctionType) -> None:
     """Run the imports that the function names, as a call would. One that fails stays lazy."""
-    names = names_in(function.__code__)
+    names = _names_in(function.__code__)
     for name in sorted(names):
         if is_lazy_import(function.__globals__.get(name)):
             with suppress(Exception):
@@ -57,7 +57,7 @@ def run_lazy_imports(function: FunctionType) -> None:
                 import_module(module)
 
 
-def names_in(code: CodeType) -> set[str]:
+def _names_in(code: CodeType) -> set[str]:
     """The names of globals and attributes in the code, and in the functions within it."""
     inner_codes = [constant for constant in code.co_consts if isinstance(constant, CodeType)]
-    return set(code.co_names).union(*map(names_in, inner_codes))
+    return set(code.co_names).union(*map(_names_in, inner_codes))

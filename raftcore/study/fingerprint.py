@@ -19,7 +19,7 @@ import cloudpickle
 from cloudpickle.cloudpickle import _extract_code_globals
 from msgspec import Struct
 
-from raftcore._support.lazy_imports import imported_value, names_in, run_lazy_imports
+from raftcore._support.lazy_imports import imported_value, run_lazy_imports
 from raftcore._support.source_lines import is_own_module, is_user_code
 from raftcore.workers.named_objects import reduce_named
 from raftcore.workers.packing import CachedFunction, generator_name
@@ -173,15 +173,8 @@ def _variables(function: FunctionType) -> dict[str, object]:
     if not is_user_code(code.co_filename):
         return variables
     run_lazy_imports(function)
-    for name in sorted(_extract_code_globals(code) & function.__globals__.keys()):
-        value = function.__globals__[name]
-        # After `settings.SIZE`, the rest of that module does not count.
-        attributes = names_in(code) & vars(value).keys() if is_own_module(value) else ()
-        for attribute in sorted(attributes):
-            variables[f"{name}.{attribute}"] = vars(value)[attribute]
-        if not attributes:
-            variables[name] = value
-    return variables
+    names = sorted(_extract_code_globals(code) & function.__globals__.keys())
+    return variables | {name: function.__globals__[name] for name in names}
 
 
 def _is_in_library(definition: Any) -> bool:

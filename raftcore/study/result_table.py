@@ -150,7 +150,12 @@ class ResultTable:
     def require_same_rows(self, repeat: Callable[[Iterable[Job]], Iterable[Row]]) -> None:
         """Repeat a few stored runs. Raises FileError if one of them now goes differently."""
         samples = self._samples()
-        for row in repeat(samples) if samples else ():
+        if not samples and any(not all(_lost(part)) for part in self._parts):
+            raise FileError(
+                f"{self._path} has only runs of other parameters, so none can be repeated to see "
+                "whether they are of this program; include one of its points, or use a new path"
+            )
+        for row in repeat(samples):
             cells, digest = samples[row.job]
             difference = _difference(cells, row, self._measures or ())
             if digest and digest != row.digest:
@@ -222,9 +227,6 @@ class ResultTable:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.finish()
-
-    def finish(self) -> None:
         """Write the latest rows, and give all files the same column types.
 
         That includes the files of an earlier campaign that was killed.

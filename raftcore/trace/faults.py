@@ -4,6 +4,7 @@ A fault affects parts of the cluster, such as a server's clock or the delay of a
 until all of them are repaired or affected by another fault instead.
 """
 
+from collections import Counter
 from collections.abc import Iterable
 from itertools import chain, product
 from math import inf
@@ -266,14 +267,19 @@ class FaultTracker:
         """Add parts to a fault, and set the servers and clients that it affects.
 
         These are `names`, unless that is empty. Then they are the ones that occur in every part:
-        cuts from S1 to S2 and from S1 to S3 affect S1. If no server or client occurs in every
-        part, the fault affects all that occur in any part.
+        cuts from S1 to S2 and from S1 to S3 affect S1. Otherwise they are the servers
+        whose links to all others are affected, if those account for every part; or else all ends.
         """
         fault.parts |= parts
         ends = [set(part[1:]) for part in fault.parts]
-        fault.names = names or set.intersection(*ends) or set.union(*ends)
+        fault.names = names or set.intersection(*ends) or self._hubs(ends) or set.union(*ends)
         for part in parts:
             self.active.setdefault(part, []).append(fault)
+
+    def _hubs(self, ends: list[set[Address]]) -> set[Address]:
+        link_counts = Counter(chain(*{frozenset(pair) for pair in ends if pair <= self._servers}))
+        hubs = {name for name, count in link_counts.items() if count == len(self._servers) - 1}
+        return hubs if all(pair & hubs for pair in ends) else set()
 
     def _simultaneous_link_fault(self, kind: str, detail: str | None) -> Fault | None:
         """An equal link fault that began at this moment. Such changes count as one fault."""

@@ -176,8 +176,6 @@ VERBS: Mapping[str, type[KeyCommand]] = {kind.verb.name: kind for kind in get_ar
 EXAMPLES = ", ".join(kind.verb.example for kind in VERBS.values())
 """An example of each verb, for error messages."""
 
-"""Maps the field `ok` of a completed command to the word for its outcome."""
-
 LARGE_BYTES = 16 << 10
 """A command is large if its values have more bytes than this. Its size then determines its cost."""
 

@@ -5,6 +5,8 @@ That release wrote the files in tests/course/written_by_2.0.0 with `write_files`
 
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from raftcore import FIGURE_2, Cluster, Config
 from raftcore.course import QUESTIONS, ChallengeSpec, Number, question
 from raftcore.course.predictions.prediction import Prediction
@@ -49,7 +51,28 @@ def whole_heartbeats(seed):
     return cluster
 
 
-STARTS = conflicting_logs, flapping_link, crashed_followers, whole_heartbeats
+def deposed_leader(seed):
+    """Today no election follows, so this raises."""
+    cluster = Cluster(3, seed, pre_vote=True)
+    cluster.cut(cluster.run_until_converged(), cluster.followers[0])
+    cluster.run_until_elected(limit_ms=1_000)
+    return cluster
+
+
+def copied_config(seed):
+    cluster = Cluster(3, seed, replace(Config(pre_vote=True), sync_ms=2.0))
+    cluster.run_until_converged()
+    return cluster
+
+
+STARTS = (
+    conflicting_logs,
+    flapping_link,
+    crashed_followers,
+    whole_heartbeats,
+    copied_config,
+    deposed_leader,
+)
 
 
 def count_events(run):
@@ -87,6 +110,7 @@ def write_files(folder: Path) -> None:
             save_answer(folder / f"{student}.json", prediction)
     for challenge in CHALLENGES:
         cluster = challenge.start(student_seed(STUDENTS[0], challenge.name))
+        cluster.recording.save(folder / f"{challenge.name}_unsolved.parquet")
         cluster.crash("S3")
         cluster.run_for(10)
         cluster.recording.save(folder / f"{challenge.name}.parquet")

@@ -133,3 +133,26 @@ def test_a_warning_advises_only_what_is_missing(measure, settings, advice, needl
     text = " ".join(str(warning.message) for warning in caught)
     assert advice in text
     assert needless_advice not in text
+
+
+def test_rows_that_cannot_be_repeated_get_no_new_ones(resume):
+    start = partial(resume, lambda seed, size: Cluster(size, seed), lambda _: {"a": 1}, seeds=1)
+    start(parameters=grid(size=[1]))
+    with pytest.raises(FileError, match="one of its points"):
+        start(parameters=grid(size=[2]))
+    assert len(start(parameters=grid(size=[1, 2]))) == 2
+
+
+def test_a_file_keeps_its_digests_if_its_types_change(resume, monkeypatch):
+    def run(seed, size):
+        return Cluster(size, seed, heartbeat_ms=int(os.environ[f"RAFT_{size}"]))
+
+    def measure(cluster):
+        return {"a": [0.5, 1][len(cluster.server_ids) - 1]}
+
+    for size in 1, 2:
+        monkeypatch.setenv(f"RAFT_{size}", "50")
+        resume(run, measure, seeds=1, parameters=grid(size=range(1, size + 1)))
+    monkeypatch.setenv("RAFT_2", "40")
+    with pytest.raises(FileError, match="size=2"):
+        resume(run, measure, seeds=1, parameters=grid(size=[1, 2]))

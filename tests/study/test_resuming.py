@@ -65,6 +65,7 @@ PLACES = {
     "cycle": "SIZES = [VALUE]\nSIZES.append(SIZES)\nrun = lambda _: SIZES",
     "module": "import settings\nrun = lambda _: settings.SIZE---SIZE = VALUE",
     "set in module": "import settings\nsettings.SIZE = VALUE\nrun = lambda _: settings.SIZE---",
+    "passed module": "import settings\nrun = lambda _: [settings.A, settings]---A = 1\nB = VALUE",
     "whole module": "import settings\nrun = lambda _: vars(settings)---SIZE = VALUE",
     "module's helper": "from settings import size\nrun = lambda _: size()"
     "---SIZE = VALUE\ndef size(): return SIZE",
@@ -166,7 +167,6 @@ def test_another_process_has_the_same_hashes(tmp_path: Path):
         "OTHER = NUMBER\ndef run(seed): return seed",
         "def other(): return NUMBER\ndef run(seed): return seed.other",
         "def run(seed):\n return seed  # NUMBER",
-        "import settings\nrun = lambda _: settings.SIZE---SIZE = 1\nOTHER = NUMBER",
         "import random\nrandom.seed(NUMBER)\nrun = lambda _: gauss(0, 1)",
     ],
 )
@@ -193,7 +193,7 @@ def test_a_campaign_that_has_run_resumes(place: str, folder: Path, resume):
         ("run = partial(lambda seed, size: Cluster(size), size=NUMBER)", "size, which run uses"),
         ("run = (lambda size: lambda seed: Cluster(size))(NUMBER)", "size, which run uses"),
         ("def size(): return NUMBER\nrun = lambda seed: Cluster(size())", "size, which run uses"),
-        ("import settings\nrun = lambda _: Cluster(settings.N)---N = NUMBER", "settings.N, which"),
+        ("import settings\nrun = lambda _: Cluster(settings.N)---N = NUMBER", "settings, which"),
         ("run = lambda seed: Cluster(NUMBER)", "change in run;"),
     ],
 )

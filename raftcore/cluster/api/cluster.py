@@ -471,7 +471,7 @@ class Cluster(ActionMethods, RunHandle):
         with simulation.lock:
             violations = simulation.violations
             if simulation.world.invariants and not violations and not simulation.is_advancing:
-                simulation.world.invariants.require_checked()
+                simulation.world.invariants.require_checked(self.totals.answered > 0)
             return violations
 
     @property

@@ -53,7 +53,10 @@ def oldest_message(view: ClusterView, sender: Any, receiver: Any) -> int:
     flights = view.messages.values()
     ids = [flight.id for flight in flights if (flight.source, flight.target) == (source, target)]
     if not ids:
-        raise ControlError(f"no message from {source} to {target} is on its way; see view.messages")
+        raise ControlError(
+            f"no message from {source} to {target} is on its way; see view.messages. A server "
+            "sends once its disk has synced, so you may have to let a millisecond pass"
+        )
     return min(ids)
 
 

@@ -13,9 +13,11 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore._support.source_lines import line_of, user_frame
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.cluster.engine.gestures import can_continue
 from raftcore.course.challenges.challenge import (
     LIMIT_MS,
+    ChallengeSpec,
     GoalMissed,
     Start,
     name_action,
@@ -239,13 +241,20 @@ def is_other_direction(first: Action, second: Action) -> bool:
     )
 
 
-def start_of(start: Start, scenario: Scenario) -> Start:
-    """The start, or the one that an earlier release made if this scenario began with that."""
+def cluster_at_start(challenge: ChallengeSpec, scenario: Scenario) -> Cluster:
+    """A new cluster of the challenge, as made by the release in which this attempt began."""
     return situation_as_saved(
-        start,
-        lambda: Start(start.challenge, start.challenge.start(start.scenario.seed)),
-        lambda candidate: not why_other_start(candidate, scenario),
+        lambda: challenge.start(scenario.seed),
+        lambda cluster: not why_other_start(Start(challenge, cluster), scenario),
+        scenario.config,
     )
+
+
+def start_of(start: Start, scenario: Scenario) -> Start:
+    """The start, or the same one as an earlier release made it for this attempt."""
+    if scenario.seed != start.scenario.seed or not why_other_start(start, scenario):
+        return start
+    return Start(start.challenge, cluster_at_start(start.challenge, scenario))
 
 
 def why_other_start(start: Start, scenario: Scenario) -> str:

@@ -9,7 +9,13 @@ from raftcore.arguments.public import public_function
 from raftcore.arguments.server_names import EVERY_SERVER
 from raftcore.cluster.api.cluster import Cluster, replay_to, simulation_of
 from raftcore.cluster.engine.cluster_checks import CheckLevel
-from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, start_of, why_other_start
+from raftcore.course.challenges.attempt import (
+    Attempt,
+    Judgement,
+    cluster_at_start,
+    refuse,
+    why_other_start,
+)
 from raftcore.course.challenges.catalogue import find_challenge
 from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
 from raftcore.errors import RaftLabError
@@ -48,8 +54,8 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
             ),
             over=True,
         )
-    start_cluster = spec.start(scenario.seed)
-    start = start_of(Start(spec, start_cluster), scenario)
+    start_cluster = cluster_at_start(spec, scenario)
+    start = Start(spec, start_cluster)
     if why := why_other_start(start, scenario):
         return Judgement(why, over=True, differs=True)
     end_ms, forbidden_position = _end_of_replay(run, start)
@@ -72,9 +78,8 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
 
 def continued_run(run: Run, challenge: ChallengeSpec) -> Cluster:
     """A cluster that has repeated the part of an attempt that can count. Raises RaftLabError."""
-    start_cluster = challenge.start(run.scenario.seed)
-    start = start_of(Start(challenge, start_cluster), run.scenario)
-    end_ms, forbidden_position = _end_of_replay(run, start)
+    start_cluster = cluster_at_start(challenge, run.scenario)
+    end_ms, forbidden_position = _end_of_replay(run, Start(challenge, start_cluster))
     scenario = run.scenario.until(end_ms, forbidden_position)
     cluster = _begin_replay(scenario, start_cluster, checks=start_cluster.checks)
     replay_to(cluster, end_ms)

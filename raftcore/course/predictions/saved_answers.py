@@ -27,7 +27,7 @@ from raftcore.errors import (
     RaftLabError,
 )
 from raftcore.formats.migrations.scenarios import migrate_answered_scenario, without_any_pins
-from raftcore.formats.migrations.tasks import as_saved, situation_as_saved
+from raftcore.formats.migrations.tasks import config_as_saved, situation_as_saved
 from raftcore.formats.scenario import Scenario, ScenarioHolder, check_scenario
 from raftcore.trace.identity import run_digest
 from raftcore.user_code.common.timeout import limited
@@ -80,7 +80,8 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         """
         if self.student and is_same_id(self.student, prediction.student):
             return self.question == prediction.question.text
-        scenario = as_saved(prediction.scenario, self.scenario)
+        config = config_as_saved(prediction.scenario.config, self.scenario.config)
+        scenario = msgspec.structs.replace(prediction.scenario, config=config)
         if self.question != prediction.question.text or not self._has_scenario(scenario):
             return False
         is_same_cell = cell != "" and self.cell == cell
@@ -93,24 +94,19 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         """Whether this answer is about the same run and moment as `prediction`."""
         return self._has_scenario(prediction.scenario) and self.at_ms == prediction.at_ms
 
-    def as_asked(self, prediction: Prediction) -> Prediction:
-        """The prediction, or the one that an earlier release made of it for this answer."""
-
-        def ask() -> Prediction:
-            if prediction.student:
-                return Prediction(self.question, student=prediction.student)
-            return Prediction(self.question, prediction.cluster)
-
-        def fits(candidate: Prediction) -> bool:
-            return self.has_situation(candidate) and not self.why_outdated(candidate)
-
-        return situation_as_saved(prediction, ask, fits)
+    def as_asked(self, cluster: Cluster | None = None, student: str | None = None) -> Prediction:
+        """The question about a cluster or for a student, as the release of this answer asked it."""
+        return situation_as_saved(
+            lambda: Prediction(self.question, cluster, student=student),
+            lambda prediction: self.has_situation(prediction) and not self.why_outdated(prediction),
+            self.scenario.config,
+        )
 
     def is_for(self, student: str) -> bool:
         """Whether this answer has the student's id, or is about the student's situation."""
         if self.student:
             return is_same_id(self.student, student)
-        return self.has_situation(self.as_asked(Prediction(self.question, student=student)))
+        return self.has_situation(self.as_asked(student=student))
 
     def why_outdated(self, prediction: Prediction) -> str:
         """How the question has changed since this answer; "" if it hasn't, or this is right."""
@@ -138,7 +134,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         Raises RaftLabError, for example if the run used rules that can't be imported.
         """
         if self.student:
-            prediction = self.as_asked(Prediction(self.question, student=self.student))
+            prediction = self.as_asked(student=self.student)
             if not self.has_situation(prediction):
                 raise ControlError(
                     f"the saved answer is for a different situation than {self.student} gets now; "
@@ -146,7 +142,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
                 )
         else:
             repeat = limited(self._repeat_run, REPEAT_LIMIT_S, "the run up to the question")
-            prediction = self.as_asked(Prediction(self.question, repeat()))
+            prediction = self.as_asked(repeat())
         self.commit_to(prediction)
         return prediction
 

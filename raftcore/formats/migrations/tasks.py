@@ -12,57 +12,52 @@ from collections.abc import Callable
 from contextlib import suppress
 from contextvars import ContextVar
 
-from msgspec.structs import replace
-
-from raftcore.formats.scenario import Scenario
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import Config
 
-_IS_FORMER_TASK = ContextVar("is_former_task", default=False)
+_SAVED_CONFIG = ContextVar[Config | None]("saved_config", default=None)
 
 
 def situation_as_saved[Situation](
-    todays: Situation, make: Callable[[], Situation], fits: Callable[[Situation], bool]
+    make: Callable[[], Situation], fits: Callable[[Situation], bool], saved_config: Config
 ) -> Situation:
-    """Today's situation, unless only the one that `make` formerly gave fits the saved work."""
-    if fits(todays):
-        return todays
-    # A task that was written since may fail in the former way. Then it has no former situation.
-    with suppress(Exception), _IS_FORMER_TASK.set(True):
-        former = make()
-        if fits(former):
-            return former
-    return todays
+    """What `make` gives or raises today, unless only its former result fits the saved work."""
+
+    def former() -> Situation | None:
+        # A task that was written since may fail in the former way. Then it has no former result.
+        with suppress(Exception), _SAVED_CONFIG.set(saved_config):
+            situation = make()
+            return situation if fits(situation) else None
+        return None
+
+    try:
+        todays = make()
+    except Exception:
+        if situation := former():
+            return situation
+        raise
+    return todays if fits(todays) else former() or todays
 
 
 def is_former_task() -> bool:
-    """Whether the caller runs within `situation_as_saved`."""
-    return _IS_FORMER_TASK.get()
+    """Whether the caller runs within `situation_as_saved`, in the former way."""
+    return _SAVED_CONFIG.get() is not None
 
 
 def config_for_new_cluster(config: Config) -> Config:
-    """The config itself, except within `situation_as_saved`."""
-    return config.replace(**_former_defaults(config)) if is_former_task() else config
+    """The config itself, except in a former task."""
+    saved_config = _SAVED_CONFIG.get()
+    return config_as_saved(config, saved_config) if saved_config else config
 
 
 def config_as_saved(config: Config, saved_config: Config) -> Config:
-    """The config to compare with a saved one, which the same code may have made formerly."""
-    defaults = _former_defaults(config).items()
-    return replace(
-        config, **{name: value for name, value in defaults if getattr(saved_config, name) == value}
-    )
-
-
-def as_saved(scenario: Scenario, saved_scenario: Scenario) -> Scenario:
-    """The scenario to compare with a saved one; see `config_as_saved`."""
-    return replace(scenario, config=config_as_saved(scenario.config, saved_scenario.config))
-
-
-def _former_defaults(config: Config) -> dict[str, bool]:
-    """The former values of the settings that the user left out."""
-    defaults = {"fast_backtracking": True}
-    # A decoded config, or a copy by msgspec, has no notes on its settings, and derives none.
-    if vars(config) and config.pre_vote and config.reads is not ReadMode.LEASE:
-        defaults["leader_guard"] = False
-    given_names = config._given_names  # noqa: SLF001  kept for this
-    return {name: value for name, value in defaults.items() if name not in given_names}
+    """The config with the former defaults that a saved one has, for settings that were left out."""
+    former_defaults = {"fast_backtracking": True}
+    if config.pre_vote and config.reads is not ReadMode.LEASE:
+        former_defaults["leader_guard"] = False
+    changes = {
+        name: value
+        for name, value in former_defaults.items()
+        if getattr(saved_config, name) == value and name not in config._given_names  # noqa: SLF001
+    }
+    return config.replace(**changes)

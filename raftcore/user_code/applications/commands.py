@@ -306,7 +306,7 @@ class StoreInvariants:
         self._holds_by_none: set[str] = set()
         """The invariants that have run an assert or the like, so that None is a proper result."""
         self._why_unchecked: dict[str, str] = {}
-        """Why the latest call had no verdict, for each invariant that has never had one."""
+        """What each invariant last did instead of giving its first verdict."""
         self._checked_index: Index = 0
         self._holds: dict[str, bool] = {}
         """The latest verdict of each invariant that has had one."""
@@ -325,7 +325,6 @@ class StoreInvariants:
             if problem and problem.may_be_early and name not in self._holds:
                 self._why_unchecked[name] = problem.text
                 continue
-            self._why_unchecked.pop(name, None)
             holds = problem is None
             if holds != self._holds.get(name):
                 sentence = ""
@@ -335,10 +334,13 @@ class StoreInvariants:
                 self._holds[name] = holds
         return verdicts
 
-    def require_checked(self) -> None:
-        """Raise RuleError if an invariant was called, but has never had a verdict."""
-        for name, reason in self._why_unchecked.items():
-            raise RuleError(f"the invariant {name} was never checked: its latest call {reason}")
+    def require_checked(self, has_answered: bool) -> None:
+        """Raise RuleError if an invariant has no verdict after a call, or after any answer."""
+        for name in self._code.by_name:
+            if name in self._holds or not (has_answered or name in self._why_unchecked):
+                continue
+            reason = self._why_unchecked.get(name, "waits for the first change of the store")
+            raise RuleError(f"the invariant {name} was never checked: it {reason}")
 
     def _find_problem(self, name: str, store: Store) -> _Problem | None:
         """Run an invariant, and return its problem, or None if it holds."""
@@ -353,18 +355,18 @@ class StoreInvariants:
             raise
         except Exception as error:  # noqa: BLE001  it is reported as a violation
             return _Problem(describe_error(error), may_be_early=isinstance(error, MissingKeyError))
-        text = "returned None, but asserted nothing; add the missing `return` to it or its helper"
+        text = "returned None; `return` its condition, or end it with `return True` if it raises"
         return _Problem(text, is_wrong_type=True, may_be_early=True)
 
     def _runs_silent_check(self, name: str, store: Store) -> bool:
         """Whether the invariant asserts, or calls something that does for this store."""
         code = code_of(self._code.originals[name])
-        if code and is_silent_check(code):
+        if is_silent_check(code):
             return True
         # Watching every call would be slow, so this one is repeated, without its output.
         with unattended():
             codes = code_run_by(lambda: Capture().call(self._code.by_name[name], store))
-        return any(map(is_silent_check, codes))
+        return is_silent_check(code, codes)
 
     def _sentence(
         self,

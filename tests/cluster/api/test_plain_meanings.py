@@ -152,3 +152,14 @@ def test_a_refused_call_changes_nothing(call, message: str):
     with pytest.raises(raftcore.RaftLabError, match=message):
         call(cluster)
     assert cluster.scenario.actions == ()
+
+
+@pytest.mark.parametrize("count", [1, 2, 3])
+def test_faults_name_the_servers_whose_links_were_all_slowed(count: int):
+    cluster = Cluster(5)
+    cluster.run_until_converged()
+    slow_servers = cluster.followers[:count]
+    for server in slow_servers:
+        cluster.set_link(server, delay_ms=60)
+    (fault,) = cluster.recording.faults.itertuples()
+    assert (fault.servers, fault.hit_leader) == (" ".join(slow_servers), False)

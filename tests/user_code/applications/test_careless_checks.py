@@ -196,7 +196,7 @@ def test_a_hunt_with_an_invariant_checks_that_clients_get_answers(application):
     options = {"invariants": [has_only_numbers], "cores": 1, **application}
     found = hunt(PLANTED_BUGS["43"].rules, seeds=60, wanted="Answered", **options)
     assert found.violation.property == "Answered"
-    assert found.cluster().violations == ()
+    assert found.cluster().recording.violations.empty
     summaries = []
     assert hunt(seeds=8, on_progress=summaries.append, **options) is None
     assert "Answered" not in summaries[-1]

@@ -48,6 +48,13 @@ CANNOT_FAIL = [
     "return (value >= 0 for value in store.values())",
 ]
 
+FLAWS_IN_OWN_CODE = [
+    "if 'bo' in store: return store['bo'] >= 0\nstore['ada'] >= 0",
+    "if 'ada' not in store: return False\nstore['ada'] >= 0",
+    "assert 'ada' in store\nstore['ada'] >= 0",
+    "false_or_none(store)",
+]
+
 CAN_FAIL = [
     "return store['ada'] >= 0",
     "return 0 <= store['ada'] <= 9",
@@ -111,6 +118,20 @@ def test_a_helper_may_assert_only_once_the_store_is_set_up(early_result: str) ->
     assert list(cluster.recording.events["kind"]).count("Printed") == 1
     cluster.client().set("ada", -1)
     assert cluster.violations
+
+
+@pytest.mark.parametrize("form", ["function", "method", "callable", "partial"])
+@pytest.mark.parametrize("body", FLAWS_IN_OWN_CODE)
+def test_a_condition_without_effect_does_not_pass(form: str, body: str) -> None:
+    with pytest.raises(RuleError, match=r"no_debt .*return"):
+        passes(invariant_of(form, body), balance=-5)
+
+
+def test_an_invariant_is_unchecked_if_commands_never_change_the_store() -> None:
+    cluster = Cluster(size=1, invariants=[invariant_of("function", "return is_solvent(store)")])
+    cluster.client().cas("ada", 1, 2)
+    with pytest.raises(RuleError, match="first change"):
+        _ = cluster.violations
 
 
 def test_a_hunt_refuses_such_an_invariant_too() -> None:

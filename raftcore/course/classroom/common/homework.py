@@ -65,12 +65,11 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
             continue
         saved_answers += [(file, answer) for answer in answers if answer.question == question]
         unknown_questions |= {answer.question for answer in answers} - QUESTIONS.keys()
-    prediction = Prediction(question, student=student)
     outcomes = []
     for file, answer in saved_answers:
-        asked = answer.as_asked(prediction)
-        if answer.has_situation(asked):
-            outcomes.append(_answer_outcome(asked, answer, file))
+        prediction = answer.as_asked(student=student)
+        if answer.has_situation(prediction):
+            outcomes.append(_answer_outcome(prediction, answer, file))
     if outcomes:
         return min(outcomes, key=lambda outcome: outcome.grade.points)
     if saved_answers:

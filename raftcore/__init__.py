@@ -4,12 +4,12 @@ Begin with `Cluster`, and show it with `widgets.Lab`. This module also has the s
 and the messages of Figure 2. Its packages form these groups:
 
 - Raft (core): vocabulary, consensus, storage, statemachine, server
-- Simulation and data (core): cluster, actions, trace, recording, recipes, staging
-- Checking (core): checks, facts, explain, fuzz, bugs, user_code
+- Simulation and data (core): cluster, actions, trace, recording, formats, recipes, staging
+- Checking (core): checks, facts, explain, told_runs, fuzz, bugs, user_code
 - Your own Raft (optional): nodes, conformance
 - Course (optional): course
 - Extras (optional): live, study, modelcheck
-- Support (private): cli, workers, _support, _version
+- Support (private): arguments, errors, cli, workers, _support, _version
 
 Examples:
     >>> from raftcore import Cluster

@@ -7,6 +7,8 @@ A node is a user's own Raft implementation, which a server runs in place of the 
 
 from msgspec import DecodeError
 
+from raftcore._support.reprs import shortened
+
 UNREADABLE = (DecodeError, UnicodeError, RecursionError)
 """The exceptions that msgspec raises for data that it can't decode.
 
@@ -16,6 +18,14 @@ Invalid text and deeply nested lists do not raise DecodeError.
 NO_LIVE_COMMANDS = (
     "your own commands and invariants run only in simulated time; pass them to Cluster"
 )
+
+
+def describe_damage(error: Exception) -> str:
+    """Why a stored run can't be read. A new setting or action does not raise a format's version."""
+    text = shortened(error)
+    if "unknown field" in text or text.endswith(".type`"):
+        return f"{text}. If that is no typing error, a newer release wrote it: upgrade the lab"
+    return text
 
 
 class RaftLabError(Exception):

@@ -12,7 +12,7 @@ from raftcore._support.reprs import short_repr, summary
 from raftcore.arguments.paths import check_export_path
 from raftcore.arguments.public import public_class
 from raftcore.arguments.scalars import int_argument
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.control.run_control import control_of
 from raftcore.cluster.control.run_switching import public_cluster
 from raftcore.errors import ConfigError
 from raftcore.trace.handle import fixed_run, is_same_run
@@ -152,7 +152,7 @@ def _steps_by_term(run: Run) -> list[Step]:
     from raftcore.told_runs.chapter import captions  # noqa: PLC0415
     from raftcore.told_runs.teller import tell_terms  # noqa: PLC0415
 
-    timed_texts = list(simulation_of(run).captions) if isinstance(run, Cluster) else []
+    timed_texts = list(control_of(run).captions) if isinstance(run, Cluster) else []
     told_ms = timed_texts[-1][0] if timed_texts else -inf  # The cluster may have run on since then.
     passages = captions(tell_terms(run.trace))
     timed_texts += [

@@ -1,6 +1,6 @@
 """Validates the paths that users pass.
 
-This is separate from validation.py, which consensus imports and which must stay free of I/O.
+This is separate from the other checks, which consensus imports and which must stay free of I/O.
 """
 
 from os import PathLike

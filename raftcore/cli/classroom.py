@@ -20,6 +20,7 @@ from raftcore._support.progress_line import ProgressLine
 from raftcore.arguments.file_sizes import check_file_size
 from raftcore.cli.subcommands import Subcommands
 from raftcore.course.classroom.common.archives import Unpacker, UnreadableArchive
+from raftcore.course.classroom.common.assignment import Assignment, check_assignment
 from raftcore.course.classroom.common.tasks import PartTask, Settings
 from raftcore.course.classroom.teacher.assignment_notebooks import NOTEBOOKS
 from raftcore.course.classroom.teacher.class_grading import (
@@ -29,12 +30,7 @@ from raftcore.course.classroom.teacher.class_grading import (
     NotGraded,
     unless_unread,
 )
-from raftcore.course.classroom.teacher.course_file import (
-    Assignment,
-    Course,
-    check_assignment,
-    load_course,
-)
+from raftcore.course.classroom.teacher.course_file import Course, load_course
 from raftcore.course.classroom.teacher.formats import FORMATS, joined
 from raftcore.course.classroom.teacher.gradebook import NOT_GRADED, Gradebook
 from raftcore.course.classroom.teacher.handout import write_handout

@@ -27,7 +27,9 @@ from raftcore.checks.causes import (
     TOO_MANY_MESSAGES,
 )
 from raftcore.checks.liveness.convergence import uncommitted_on_majority
-from raftcore.cluster.api.cluster import Cluster, repeat_run, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.forks import repeat_run
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.cluster.clients.sim_client import SubmittedCommand
 from raftcore.errors import ControlError
 from raftcore.nodes.diagnosis.causes import furthest_behind
@@ -656,7 +658,7 @@ class Script:
 
     def expect_same_replay(self) -> None:
         """Expect each node to give the same outputs when the run so far is repeated."""
-        repeat = partial(repeat_run, self.cluster.scenario, self.cluster.now_ms)
+        repeat = partial(repeat_run, Cluster, self.cluster.scenario, self.cluster.now_ms)
         if sentence := nondeterministic_node(self._rules, repeat):
             raise node_error(sentence, NONDETERMINISTIC)
 

@@ -33,7 +33,8 @@ from raftcore.checks.causes import (
     Cause,
 )
 from raftcore.checks.violation import RuleFailure
-from raftcore.cluster.api.cluster import Cluster, repeat_run
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.forks import repeat_run
 from raftcore.conformance.premises import is_between_servers, premises_in
 from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS, NamedScenario
 from raftcore.conformance.script import EXPECTATIONS, Script
@@ -592,7 +593,7 @@ def _shrink_one(
         counterexample = _unshrunk_counterexample(job, failure)
         at_ms = counterexample.violation.at_ms
         # If the node is not deterministic, a replay may not show the failure, so report that.
-        repeat = partial(repeat_run, counterexample.scenario, at_ms)
+        repeat = partial(repeat_run, Cluster, counterexample.scenario, at_ms)
         if not failure.is_timeout and (sentence := nondeterministic_node(job.rules, repeat)):
             violation = RuleFailure(NONDETERMINISTIC, at_ms, sentence, (), ())
             counterexample = replace(counterexample, violation=violation, cause=None)

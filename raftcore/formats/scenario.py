@@ -21,7 +21,7 @@ from raftcore.arguments.paths import check_export_path, check_path
 from raftcore.arguments.public import public_class
 from raftcore.arguments.scalars import as_float, int_argument
 from raftcore.arguments.server_names import store_plain_names
-from raftcore.errors import CommandError, ConfigError, ControlError, FileError
+from raftcore.errors import CommandError, ConfigError, ControlError, FileError, describe_damage
 from raftcore.formats.migrations.scenarios import (
     OLDEST_FILE_VERSION,
     is_file_of_1_x,
@@ -438,7 +438,7 @@ def _read(text: bytes, name: str) -> Scenario:
             scenario = with_former_guard(scenario, settings, header.version)
         check_scenario(scenario)
     except (msgspec.ValidationError, ConfigError, CommandError) as error:
-        raise FileError(f"{name} is a damaged scenario: {shortened(error)}") from None
+        raise FileError(f"{name} is a damaged scenario: {describe_damage(error)}") from None
     return scenario
 
 

@@ -10,7 +10,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.cluster.control.scripting import run_until_view
 from raftcore.errors import ConditionNotReached, ConfigError, RuleError
 from raftcore.formats.scenario import Scenario

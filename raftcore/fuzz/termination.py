@@ -15,7 +15,8 @@ from msgspec.structs import replace
 from raftcore._support.console import unattended
 from raftcore.checks.liveness.convergence import convergence_limit_ms
 from raftcore.checks.violation import Violation
-from raftcore.cluster.api.cluster import AnyRules, Cluster, simulation_of
+from raftcore.cluster.api.cluster import AnyRules, Cluster
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.cluster.state.program_state import ProgramState, describe_waits
 from raftcore.errors import RuleError
 from raftcore.formats.scenario import Scenario

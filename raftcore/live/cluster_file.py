@@ -17,11 +17,11 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_together, sync_directory
-from raftcore._support.reprs import short_repr, shortened
+from raftcore._support.reprs import short_repr
 from raftcore.arguments.file_sizes import check_file_size
 from raftcore.arguments.paths import check_path
 from raftcore.arguments.scalars import int_argument
-from raftcore.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
+from raftcore.errors import UNREADABLE, ConfigError, FileError, ServerNotFound, describe_damage
 from raftcore.formats.migrations.tasks import config_as_saved
 from raftcore.formats.scenario import SMALL_CLUSTER, Scenario
 from raftcore.live.addresses import CLIENT, ServerAddress, TlsAddress, UnixAddress, parse_address
@@ -412,7 +412,7 @@ def _parse(text: bytes, name: Path) -> ClusterFile:
             )
         cluster = msgspec.convert(contents, ClusterFile)
     except UNREADABLE as error:
-        raise FileError(f"{name} is not a cluster file: {shortened(error)}") from None
+        raise FileError(f"{name} is not a cluster file: {describe_damage(error)}") from None
     invalid_names = [server for server in cluster.servers if not is_server_name(server)]
     if invalid_names or not cluster.servers:
         raise FileError(

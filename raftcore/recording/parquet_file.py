@@ -25,7 +25,7 @@ from raftcore._version import __version__
 from raftcore.arguments.paths import PARQUET
 from raftcore.checks.reference_kv import expected_effect
 from raftcore.checks.violation import Violation
-from raftcore.errors import UNREADABLE, CommandError, ConfigError, FileError
+from raftcore.errors import UNREADABLE, CommandError, ConfigError, FileError, describe_damage
 from raftcore.formats.migrations.recordings import (
     OLDEST_VERSION,
     UNTYPED_EVENTS,
@@ -338,9 +338,8 @@ def _read_header(metadata: dict[bytes, bytes], name: str, is_intact: bool) -> He
         )
         check_scenario(scenario)
     except (*UNREADABLE, ConfigError, CommandError) as error:
-        raise FileError(
-            f"{name} is a damaged recording: {shortened(error) if is_intact else _WRONG_CHECKSUM}"
-        ) from None
+        cause = describe_damage(error) if is_intact else _WRONG_CHECKSUM
+        raise FileError(f"{name} is a damaged recording: {cause}") from None
     return msgspec.structs.replace(header, scenario=scenario)
 
 

@@ -9,12 +9,13 @@ from collections.abc import Callable, Iterator, Mapping
 import pyarrow as pa
 from msgspec.structs import replace
 
-from raftcore._support.reprs import short_repr, shortened
+from raftcore._support.reprs import short_repr
 from raftcore.errors import (
     UNREADABLE,
     CommandError,
     ConfigError,
     FileError,
+    describe_damage,
 )
 from raftcore.formats.scenario import Scenario, check_scenario
 from raftcore.recording.event_columns import (
@@ -63,7 +64,7 @@ def check_actions(table: pa.Table, header_scenario: Scenario, name: str) -> None
         if actions != header_scenario.actions:
             check_scenario(replace(header_scenario, actions=actions))
     except (*UNREADABLE, ConfigError, CommandError) as error:
-        raise FileError(f"{name} is a damaged recording: {shortened(error)}") from None
+        raise FileError(f"{name} is a damaged recording: {describe_damage(error)}") from None
 
 
 def _parts(table: pa.Table) -> Iterator[pa.Table]:

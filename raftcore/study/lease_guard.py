@@ -14,7 +14,9 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore.arguments.public import public_function, public_module
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
+from raftcore.cluster.engine.waits import run_until_won
 from raftcore.consensus import replication
 from raftcore.consensus.extensions import reads
 from raftcore.consensus.rule_table import Rules
@@ -132,7 +134,7 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
     """
     config, rules = method
     cluster = Cluster(5, seed, config, rules, checks=False)
-    leader = simulation_of(cluster).run_until_won()
+    leader = run_until_won(simulation_of(cluster))
     cluster.run_for(LEASE_MS)
     random = Random(seed)
     begin_ms = cluster.now_ms

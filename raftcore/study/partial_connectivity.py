@@ -11,7 +11,9 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore.arguments.public import public_function, public_module
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
+from raftcore.cluster.engine.waits import run_until_won
 from raftcore.errors import ConfigError
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2
@@ -86,7 +88,7 @@ def lose_links(
             for server in cluster.server_ids
         }
     )
-    simulation_of(cluster).run_until_won()
+    run_until_won(simulation_of(cluster))
     for one_end, other_end in what.links:
         cluster.cut(one_end, other_end)
     for server in what.servers:

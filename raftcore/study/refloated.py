@@ -6,7 +6,9 @@ from msgspec.structs import replace
 
 from raftcore.arguments.public import public_function, public_module
 from raftcore.arguments.scalars import check_range
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
+from raftcore.cluster.engine.waits import run_until_won
 from raftcore.consensus import election
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
@@ -82,7 +84,7 @@ def elect_leader(
     shortest, _ = check_range("timeout_ms", timeout_ms, minimum=SHORTEST_TIMEOUT_MS)
     config = replace(NETWORK, election_timeout_ms=timeout_ms, heartbeat_ms=shortest / 2)
     cluster = Cluster(size=5, seed=seed, config=config, rules=rules, trace=False, node=node)
-    simulation_of(cluster).run_until_won(limit_ms=1e7)
+    run_until_won(simulation_of(cluster), limit_ms=1e7)
     return cluster
 
 

@@ -1,0 +1,1 @@
+"""The events of a run, and the views of the cluster that follow from them."""

@@ -186,7 +186,7 @@ def test_our_own_bug_keeps_its_message_and_frames(code: str):
     cluster._simulation = None
     with pytest.raises(AttributeError, match="NoneType") as caught:
         exec(code, {"cluster": cluster})
-    assert extract_tb(caught.tb)[-1].filename == inspect.getfile(Cluster)
+    assert extract_tb(caught.tb)[-1].filename in map(inspect.getfile, Cluster.__mro__[:-1])
 
 
 def test_development_mode_keeps_all_frames():

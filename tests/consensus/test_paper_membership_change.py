@@ -153,7 +153,11 @@ def test_candidate_asks_all_voters_of_both_configurations(pre_vote: bool) -> Non
         joint = Configuration(old_voters, new_voters, learners=(learner,))
         voters = {*old_voters, *new_voters}
         for candidate in sorted(voters):
-            network = RaftNetwork(len(names), config=Config(pre_vote=pre_vote), configuration=joint)
+            network = RaftNetwork(
+                len(names),
+                config=Config(pre_vote=pre_vote, leader_guard=False),
+                configuration=joint,
+            )
             network.step(candidate, DeadlineReached())
 
             requests = [(target, type(message)) for _, target, message in network.messages]
@@ -168,7 +172,7 @@ def test_any_voter_can_succeed_a_leader_that_is_lost_while_all_servers_are_repla
     candidate: str, pre_vote: bool
 ) -> None:
     """§6: any server from either configuration may serve as leader."""
-    config = Config(pre_vote=pre_vote)
+    config = Config(pre_vote=pre_vote, leader_guard=False)
     network = RaftNetwork(6, STANDARD_RULES, config=config, configuration=FOUNDERS)
     network.elect("S1", heard_by="S2 S3")
     network.change_membership("S1", "S4 S5 S6")

@@ -219,7 +219,9 @@ def test_lease_lasts_for_the_shortest_timeout_less_clock_drift(
 
 def test_lease_needs_leader_stickiness() -> None:
     """Thesis 6.4.1 with 4.2.3: without it a disruptive server could win at once."""
-    network = network_led_by_s1(config=Config(snapshot_every=0, pre_vote=True, check_quorum=True))
+    network = network_led_by_s1(
+        config=Config(snapshot_every=0, pre_vote=True, check_quorum=True, leader_guard=False)
+    )
     network.read("S1", LEASE)
 
     assert network.served_reads == []

@@ -237,7 +237,7 @@ def test_a_snapshot_of_unknown_entries_is_known_only_by_its_end():
 
 
 def test_late_votes_elect_a_candidate_that_asks_for_pre_votes_again():
-    cluster = Cluster(3, config=Config(pre_vote=True, delay_ms=(40, 40)))
+    cluster = Cluster(3, config=Config(pre_vote=True, leader_guard=False, delay_ms=(40, 40)))
     cluster.time_out("S1")
     run_until_view(cluster, lambda view: view.servers["S1"].role is CANDIDATE)
     cluster.run_for(50)

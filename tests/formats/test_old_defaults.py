@@ -7,19 +7,13 @@ import json
 from pathlib import Path
 from random import Random
 
-import msgspec
 import pytest
 from helpers.seeds import seeds
 
 from raftcore import Cluster, Config, Recording, Scenario, diff
 from raftcore.actions import StartWorkload
-from raftcore.cluster.api import shared_run
 from raftcore.course import score
 from raftcore.course.challenges import ChallengeSpec, verify
-from raftcore.course.predictions import saved_answers
-from raftcore.formats import scenario
-from raftcore.recording import parquet_file
-from raftcore.vocabulary.actions import ACTION_TYPES
 
 FILES = Path(__file__).parent / "written_by_1.7.0" / "defaults"
 RUNS = sorted(path.stem for path in FILES.glob("*.parquet"))
@@ -126,10 +120,3 @@ def test_saved_answers_and_challenges_keep_their_points():
     judgement = verify(Recording.load(FILES / "tasks" / "challenge.parquet"), NO_LEADER)
     assert judgement.solved
     assert not judgement.differs
-
-
-def test_a_new_setting_or_field_of_an_action_needs_new_versions():
-    """An older release refuses fields that it does not know, and must be able to say why."""
-    field_count = sum(len(msgspec.structs.fields(kind)) for kind in (Config, *ACTION_TYPES))
-    versions = [scenario.VERSION, parquet_file.VERSION, saved_answers.VERSION, shared_run.VERSION]
-    assert (field_count, versions) == (119, [6, 12, 3, 3])

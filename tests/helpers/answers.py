@@ -1,7 +1,8 @@
 """The engine's own answer to a command."""
 
 from raftcore import Cluster
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
+from raftcore.cluster.engine.waits import finish
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.events import Completed
 
@@ -11,4 +12,4 @@ def answer_to(
 ) -> Completed:
     """Run a command, and return the event that ends it, whatever its outcome."""
     simulation = simulation_of(cluster)
-    return simulation.finish(simulation.submit(command, client=client, through=through))
+    return finish(simulation, simulation.submit(command, client=client, through=through))

@@ -8,7 +8,7 @@ from helpers.student import Student
 from raftcore import PRODUCTION, Cluster, ConfigError
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check, history
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.events import Completed, QuorumHeard
 

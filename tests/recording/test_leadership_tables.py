@@ -86,7 +86,9 @@ def test_a_candidates_pre_vote_round_ends_when_its_election_is_decided(
     winner: str, outcome: str
 ) -> None:
     cluster = Cluster(
-        size=3, seed=1, config=Config(delay_ms=(10, 10), pre_vote=True, check_quorum=True)
+        size=3,
+        seed=1,
+        config=Config(delay_ms=(10, 10), pre_vote=True, check_quorum=True, leader_guard=False),
     )
     cluster.set_timers({"S1": 3, winner: 2})
     cluster.cut("S1", "S2")

@@ -6,7 +6,9 @@ import ast
 import re
 import subprocess
 import sys
+import tomllib
 from collections.abc import Iterator
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -67,9 +69,36 @@ def test_a_lab_opens_without_the_course_and_the_tools_for_testing():
     loaded = subprocess.run(
         [sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=True
     ).stderr.split()
-    needless = r"(raftcore|widgets)\.(course|fuzz|bugs|modelcheck|conformance|study|live)"
+    packages = "course", "fuzz", "bugs", "modelcheck", "conformance", "study", "live", "told_runs"
     assert "widgets.lab" in loaded
-    assert [name for name in loaded if re.fullmatch(needless, name)] == []
+    assert (
+        loaded_among(loaded, ["widgets.course", *(f"raftcore.{name}" for name in packages)]) == []
+    )
+
+
+def loaded_among(loaded: list[str], modules: list[str]) -> list[str]:
+    """Fails for a module that has moved, which could otherwise never be found."""
+    assert [module for module in modules if not find_spec(module)] == []
+    return [module for module in modules if module in loaded]
+
+
+def test_each_module_that_a_contract_names_exists():
+    """import-linter ignores a forbidden module that does not exist."""
+    settings = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
+    contracts = str(settings["tool"]["importlinter"])
+    paths = [
+        ROOT / name.replace(".", "/")
+        for name in re.findall(r"(?:raftcore|widgets)(?:\.\w+)+", contracts)
+    ]
+    assert [
+        path for path in paths if not path.is_dir() and not path.with_suffix(".py").is_file()
+    ] == []
+
+
+def test_each_folder_says_what_belongs_there():
+    files = [file for top in ("raftcore", "widgets") for file in (ROOT / top).rglob("__init__.py")]
+    trees = {file: ast.parse(file.read_text(encoding="utf-8")) for file in files}
+    assert [file for file, tree in trees.items() if not ast.get_docstring(tree)] == []
 
 
 @pytest.mark.slow
@@ -87,12 +116,12 @@ def test_no_test_module_imports_another():
 @pytest.mark.parametrize(
     "command, module, needless",
     [
-        ("server", "server_process", "checks|cluster.cluster|explain|trace"),
-        ("get", "client", "server|consensus"),
+        ("server", "server_process", ["checks", "cluster.api", "explain", "trace"]),
+        ("get", "client", ["server", "consensus"]),
     ],
 )
 @needs_posix("real servers")
-def test_live_processes_load_only_what_they_need(command: str, module: str, needless: str):
+def test_live_processes_load_only_what_they_need(command: str, module: str, needless: list[str]):
     """Each server is a process, and so is each command of the client."""
     program = (
         "import sys, raftcore.cli.main\n"
@@ -104,6 +133,6 @@ def test_live_processes_load_only_what_they_need(command: str, module: str, need
         [sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=True
     ).stderr.split()
     assert f"raftcore.live.{module}" in loaded
-    assert [
-        name for name in loaded if re.match(rf"raftcore\.({needless}|fuzz|course)(\.|$)", name)
-    ] == []
+    assert (
+        loaded_among(loaded, [f"raftcore.{name}" for name in (*needless, "fuzz", "course")]) == []
+    )

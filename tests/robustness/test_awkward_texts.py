@@ -28,9 +28,10 @@ from nbconvert.filters import markdown2html
 from raftcore import Cluster, ConfigError, RaftLabError
 from raftcore._support.spreadsheet import escape_formulas
 from raftcore.course import CHALLENGES, EXERCISES
+from raftcore.course.classroom.common.assignment import Assignment, Student
 from raftcore.course.classroom.common.tasks import ExerciseTask
 from raftcore.course.classroom.teacher import handout
-from raftcore.course.classroom.teacher.course_file import Assignment, Course, Student
+from raftcore.course.classroom.teacher.course_file import Course
 from raftcore.course.classroom.teacher.gradebook import Gradebook
 from raftcore.course.classroom.teacher.results import write_results
 from raftcore.course.classroom.teacher.uploads import Collected, Submission

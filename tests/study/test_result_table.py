@@ -63,8 +63,10 @@ def test_runs_with_nan_as_a_parameter_are_not_repeated(in_order, tmp_path: Path)
 
 
 def test_ranges_that_differ_in_a_late_digit_are_different_points(in_order, tmp_path: Path):
+    ranges = []
     for longest in (150.0001, 150.0002):
-        assert in_order(parameters=grid(x=[(150, longest)]))["x"][0] == f"150–{longest}"
+        ranges.insert(0, (150, longest))
+        assert in_order(parameters=grid(x=ranges))["x"][0] == f"150–{longest}"
     assert len(pd.read_parquet(tmp_path)) == 4
 
 

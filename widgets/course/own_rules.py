@@ -9,7 +9,8 @@ from IPython.display import display
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore._support.console import unattended
 from raftcore.arguments.public import public_function
-from raftcore.cluster.api.cluster import begin_fork, simulation_of
+from raftcore.cluster.api.forks import begin_fork
+from raftcore.cluster.control.run_control import control_of
 from raftcore.cluster.control.scripting import run_until_view
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.exercise import Exercise
@@ -61,7 +62,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     was_playing = lab.playing
     lab.pause()
     run = _fork_for_try(lab.cluster)
-    with simulation_of(run).one_gesture():  # so that one Undo takes back both swaps
+    with control_of(run).one_gesture():  # so that one Undo takes back both swaps
         if server is not None:
             run.swap_rules(Rules())  # the others may still follow rules of an earlier try
         run.swap_rules(rule_table, server)

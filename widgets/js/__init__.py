@@ -1,0 +1,1 @@
+"""The JavaScript that views share, and the generator of its types and constants."""

@@ -1,0 +1,1 @@
+"""The plotly figure that follows a run."""

@@ -1,0 +1,1 @@
+"""The exported page that plays a run without Python."""

@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 
 from msgspec import Struct
 
-from raftcore.cluster.api.cluster import replay_to, simulation_of
+from raftcore.cluster.api.forks import replay_to
 from raftcore.cluster.api.shared_run import changed_run_warning
 from raftcore.cluster.engine.fork_point import has_same_past
 from raftcore.errors import ControlError
@@ -114,7 +114,7 @@ class ForkBuilder:
         is_recording = self.origin.cluster is None
         if not is_recording or has_same_past(self.cluster.trace, self.origin.run.trace, self.at_ms):
             return ""
-        return changed_run_warning("recording", simulation_of(self.cluster))
+        return changed_run_warning("recording", self.cluster)
 
     @property
     def progress(self) -> ForkProgress:

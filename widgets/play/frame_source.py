@@ -13,7 +13,7 @@ from typing import cast
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.control.run_control import control_of
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent
@@ -134,7 +134,7 @@ class FrameSource:
         """
         # A lab offers Undo, so its cluster should keep savepoints.
         if moment.branch.cluster:
-            simulation_of(moment.branch.cluster).expects_undo = True
+            control_of(moment.branch.cluster).expects_undo = True
         watched_observers = [observer for observer in self.observers if observer.watched]
         self._frame = self._next_frame(
             moment,
@@ -152,7 +152,7 @@ class FrameSource:
     def prepare_undo(self) -> None:
         """Let the run take a savepoint now, so that a click need not wait for one."""
         if self.branch.cluster:
-            simulation_of(self.branch.cluster).prepare_undo()
+            control_of(self.branch.cluster).prepare_undo()
 
     def detach(self, observer: FrameObserver) -> None:
         self.observers = [other for other in self.observers if other is not observer]
@@ -207,7 +207,7 @@ class FrameSource:
             run=branch.number,
             seed=branch.seed,
             custom_commands=branch.custom_commands,
-            command_set=simulation_of(branch.cluster).world.commands if branch.cluster else None,
+            command_set=control_of(branch.cluster).commands() if branch.cluster else None,
             trace=branch.run.trace,
             notable_events=branch.notable_events,
             end_ms=moment.end_ms,

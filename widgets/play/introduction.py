@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.control.run_control import control_of
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
@@ -40,7 +40,7 @@ class Introduction:
         self._playhead = playhead
         self._branch = playhead.main.branch
         self._cluster = cluster
-        self._action_count = len(simulation_of(cluster).requested_actions)
+        self._action_count = len(control_of(cluster).requested_actions)
         self.story = StoryProgress("Introduction", steps, "introduction")
         self.is_held = False
         """While this is set, no time passes before the last step."""
@@ -69,7 +69,7 @@ class Introduction:
             return True
         if playhead.main.branch is not self._branch or not playhead.accepts_actions(playhead.main):
             return True
-        if len(simulation_of(self._cluster).requested_actions) != self._action_count:
+        if len(control_of(self._cluster).requested_actions) != self._action_count:
             return True
         is_last_step = self._next_step is None
         return is_last_step and self._cluster.view.leader not in self.story.step.servers
@@ -91,7 +91,7 @@ class Introduction:
         self.story = replace(self.story, index=self.story.index + 1)
         if self.story.index == WRITE_STEP:
             self._branch.adapter.execute(_write_command(next_step.servers[0]))
-            self._action_count = len(simulation_of(self._cluster).requested_actions)
+            self._action_count = len(control_of(self._cluster).requested_actions)
 
 
 def rehearse(cluster: Cluster) -> tuple[Step, ...]:

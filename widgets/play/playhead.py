@@ -24,7 +24,7 @@ from typing import TYPE_CHECKING, cast
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.arguments.scalars import LONGEST_MS, int_argument
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.control.run_control import control_of
 from raftcore.cluster.control.run_switching import public_cluster, separate_cluster, switch_run
 from raftcore.errors import (
     ConditionNotReached,
@@ -155,10 +155,7 @@ class Playhead:
         Raises ControlError for a click during a cell.
         """
         if branch.cluster and isinstance(branch.owner, Cluster):
-            # The lock keeps a cell from writing between the check and the switch.
-            with simulation_of(branch.owner).lock:
-                self._require_may_select(branch.run)
-                switch_run(branch.owner, branch.cluster)
+            switch_run(branch.owner, branch.cluster, lambda: self._require_may_select(branch.run))
         else:  # a recording can't be switched, but it may have followed its cluster elsewhere
             self._require_may_select(branch.run)
             branch.owner = _public_run(branch)
@@ -241,7 +238,7 @@ class Playhead:
             self.follow_handle()
             sources = self.frame_sources if self.is_comparing else (self.main,)
             for cluster in {source.branch.cluster for source in sources}:
-                if cluster and not simulation_of(cluster).own_clock_if_free(stack):
+                if cluster and not control_of(cluster).own_clock_if_free(stack):
                     yield False
                     return
             yield True
@@ -342,12 +339,12 @@ class Playhead:
         limit_ms = min(selected.now_ms + NOTABLE_WITHIN_MS, LONGEST_MS)
         compared = self.compared.branch
         while not is_reached() and selected.now_ms < limit_ms:
-            due_ms = [limit_ms, simulation_of(selected).next_ms]
+            due_ms = [limit_ms, control_of(selected).next_ms]
             if notable := compared.notable_events.after(self.moments[1].position):
                 due_ms.append(notable.at_ms)
-            if compared.cluster and simulation_of(compared.cluster).next_ms > selected.now_ms:
-                due_ms.append(simulation_of(compared.cluster).next_ms)
-            simulation_of(selected).run_to(max(min(due_ms), selected.now_ms))
+            if compared.cluster and control_of(compared.cluster).next_ms > selected.now_ms:
+                due_ms.append(control_of(compared.cluster).next_ms)
+            control_of(selected).run_to(max(min(due_ms), selected.now_ms))
             self._catch_up()
 
     def advance(self, span_ms: float) -> bool:
@@ -371,7 +368,7 @@ class Playhead:
         """Continue only the compared cluster, while a call in slow motion runs the selected one."""
         with self.lock, ExitStack() as stack:
             cluster = self.compared.branch.cluster if self.is_comparing else None
-            if cluster and simulation_of(cluster).own_clock_if_free(stack):
+            if cluster and control_of(cluster).own_clock_if_free(stack):
                 self._catch_up()
 
     def _catch_up(self) -> None:
@@ -398,7 +395,7 @@ class Playhead:
                 fork.cluster,
                 fork.origin,
                 fork.at_ms,
-                inherited=len(simulation_of(fork.cluster).requested_actions),
+                inherited=len(control_of(fork.cluster).requested_actions),
             )
             branch.inherit(fork.origin)
             _inherit_owner(branch, fork.origin)
@@ -422,7 +419,7 @@ class Playhead:
             parent,
             fork.at_ms,
             title,
-            len(simulation_of(fork.cluster).requested_actions),
+            len(control_of(fork.cluster).requested_actions),
         )
         branch.is_undo = True
         branch.inherit(origin)
@@ -441,10 +438,7 @@ class Playhead:
         owner = branch.owner
         if isinstance(owner, Cluster) and is_same_run(owner, self.compared.branch.run):
             assert branch.cluster is not None
-            # The lock keeps a cell from writing between the check and the switch.
-            with simulation_of(owner).lock:
-                require_no_cell_since_click()
-                switch_run(owner, branch.cluster)
+            switch_run(owner, branch.cluster, require_no_cell_since_click)
         self._add_if_new(branch)
         self.compared.branch = branch
 
@@ -462,7 +456,7 @@ class Playhead:
                 self._next_number,
                 cluster,
                 title=name,
-                inherited=len(simulation_of(cluster).requested_actions),
+                inherited=len(control_of(cluster).requested_actions),
             )
             branch.recipe = name
             _inherit_owner(branch, previous)

@@ -16,10 +16,11 @@ from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
-from raftcore.cluster.api.cluster import begin_fork, simulation_of
 from raftcore.cluster.api.codegen import as_code, as_test
+from raftcore.cluster.api.forks import begin_fork
 from raftcore.cluster.api.shared_run import SharedRun, shared_run_of
-from raftcore.cluster.engine.simulation import RequestedAction, scenario_requests
+from raftcore.cluster.control.run_control import control_of
+from raftcore.cluster.engine.requests import RequestedAction, scenario_requests
 from raftcore.errors import ControlError
 from raftcore.formats.scenario import LIVE_RUN_IS_UNIQUE, SMALL_CLUSTER, select_actions
 from raftcore.statemachine.command_text import parse_command
@@ -114,12 +115,12 @@ class RunAdapter:
     @property
     def ending_error(self) -> str:
         """The error that has ended the run; "" if none has. A file does not keep it."""
-        return simulation_of(self._source).ending_error if self._source else ""
+        return control_of(self._source).ending_error if self._source else ""
 
     @property
     def failure(self) -> Diagnosis | None:
         """The failure of a test or a hunt that the run repeats. A file does not keep it."""
-        return simulation_of(self._source).replayed_failure if self._source else None
+        return control_of(self._source).replayed_failure if self._source else None
 
     def read_new_events(self) -> None:
         """Move `end_ms` up to the present. Only a live cluster needs this."""
@@ -132,7 +133,7 @@ class RunAdapter:
     def requested_actions(self) -> Sequence[RequestedAction]:
         """All actions in the order requested. Those not yet due are included, except in a file."""
         if self._source:
-            return simulation_of(self._source).requested_actions
+            return control_of(self._source).requested_actions
         return self._recorded_actions
 
     @cached_property
@@ -173,12 +174,12 @@ class RunAdapter:
         )
 
     def _program_sources(self) -> ProgramSources:
-        return simulation_of(self._source).world.rules.program_sources() if self._source else None
+        return control_of(self._source).program_sources() if self._source else None
 
     def shared_run(self, at_ms: float) -> SharedRun:
         """The run up to this moment, for a URL. Raises ControlError."""
         if self._source:
-            return shared_run_of(self._source, simulation_of(self._source), at_ms)
+            return shared_run_of(self._source, at_ms)
         return SharedRun.of(self.run, at_ms, (), full_checks=False)
 
     @property
@@ -219,7 +220,7 @@ class ClusterAdapter(RunAdapter):
         return self._cluster
 
     def execute(self, command: ClusterCommand) -> None:
-        with simulation_of(self._cluster).one_gesture(describe_command(command), is_click=True):
+        with control_of(self._cluster).one_gesture(describe_command(command), is_click=True):
             self._require_room_for(command)
             self._take_actions(command)
 
@@ -247,9 +248,7 @@ class ClusterAdapter(RunAdapter):
             case AddServer():
                 cluster.create_server()
             case SetMembership():
-                simulation_of(cluster).act_now(
-                    changed_membership(cluster.view.configuration, command)
-                )
+                control_of(cluster).act_now(changed_membership(cluster.view.configuration, command))
             case SubmitText():
                 self._submit(command)
             case TakeActions():
@@ -259,12 +258,12 @@ class ClusterAdapter(RunAdapter):
                     if is_delayed:
                         cluster.act(replace(action, at_ms=now_ms + action.at_ms))
                     else:
-                        simulation_of(cluster).act_now(action)
+                        control_of(cluster).act_now(action)
             case StartWorkload() if command.requests is UNSET and command.programs is UNSET:
-                simulation_of(cluster).act_now(self._with_latest_requests(command))
+                control_of(cluster).act_now(self._with_latest_requests(command))
             case HoldMessages():
                 # After a step, some messages may still arrive at this very moment.
-                simulation_of(cluster).complete_moment()
+                control_of(cluster).complete_moment()
                 view = cluster.view
                 for message in sorted(set(view.messages) - set(view.held_ms)):
                     cluster.hold_message(message)
@@ -272,14 +271,14 @@ class ClusterAdapter(RunAdapter):
                 for message in sorted(cluster.view.held_ms):
                     cluster.release_message(message)
             case _:
-                simulation_of(cluster).act_now(command)
+                control_of(cluster).act_now(command)
 
     def _submit(self, command: SubmitText) -> None:
         cluster = self._cluster
         client = sending_client(cluster.view, command.client)
         start = len(cluster.trace)
         cluster.submit(command.text, client=client, through=command.through)
-        sequence_num = simulation_of(cluster).world.clients[client].submitted
+        sequence_num = control_of(cluster).submitted_count(client)
         self.own_request = OwnRequest(cluster.trace, start, client, sequence_num)
 
     def _with_latest_requests(self, workload: StartWorkload) -> StartWorkload:
@@ -301,9 +300,7 @@ class ClusterAdapter(RunAdapter):
 
     def invariant_results(self) -> InvariantResults | None:
         try:
-            return InvariantResults(
-                simulation_of(self._cluster).violations, self._cluster.situations
-            )
+            return InvariantResults(control_of(self._cluster).violations, self._cluster.situations)
         except ControlError:  # it was created with checks=False
             return None
 

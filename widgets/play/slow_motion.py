@@ -23,8 +23,8 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore._support.console import is_unattended
-from raftcore.cluster.api.cluster import simulation_of
-from raftcore.cluster.engine.simulation import Simulation, is_held_here
+from raftcore._support.locks import is_held_here
+from raftcore.cluster.control.run_control import RunControl, control_of
 from widgets.jupyter import busy_kernel
 from widgets.jupyter.cell_interrupts import is_cell_interrupted, watch_interrupts
 from widgets.jupyter.cell_outputs import BETWEEN_CELLS, running_cell
@@ -75,7 +75,7 @@ class Playback(Protocol):
 class _Permit(NamedTuple):
     """Calls may advance this run up to `until_ms`. A step ends sooner, once `has_arrived()`."""
 
-    simulation: Simulation | None
+    control: RunControl | None
     until_ms: float
     has_arrived: Callable[[], bool] | None = None
 
@@ -128,10 +128,10 @@ class SlowMotion:
 
     def attach(self) -> None:
         """Become the cluster's pace, unless another player has put it in slow motion."""
-        if simulation := self._simulation:
-            is_taken = isinstance(simulation.pace, SlowMotion) and simulation.pace.is_on
+        if control := self._control:
+            is_taken = isinstance(control.pace, SlowMotion) and control.pace.is_on
             if not is_taken:
-                simulation.pace = self
+                control.pace = self
 
     @contextmanager
     def block(self) -> Iterator[None]:
@@ -161,8 +161,8 @@ class SlowMotion:
         if not self.is_on:
             self._change(permit=None, has_had_call=False)
         self._change(**cause)
-        if simulation := self._simulation:
-            simulation.pace = self
+        if control := self._control:
+            control.pace = self
 
     def forget_click(self) -> None:
         """End the slow motion that a click has begun. A block continues."""
@@ -224,16 +224,16 @@ class SlowMotion:
             return not has_clocks or time.monotonic() - self._state.latest_wait_s < BETWEEN_CALLS_S
 
     @property
-    def _simulation(self) -> Simulation | None:
+    def _control(self) -> RunControl | None:
         """The selected run; None if that is a recording, or the player is closed."""
         playhead = self._playhead
         run = playhead.main.branch.owner if playhead else None
-        return simulation_of(run) if isinstance(run, Cluster) else None
+        return control_of(run) if isinstance(run, Cluster) else None
 
     @property
     def _is_attached(self) -> bool:
-        simulation = self._simulation
-        return simulation is not None and simulation.pace is self
+        control = self._control
+        return control is not None and control.pace is self
 
     @property
     def _is_shown(self) -> bool:
@@ -241,10 +241,10 @@ class SlowMotion:
         observers = playhead.main.observers if playhead else []
         return any(observer.shows_play_button for observer in observers)
 
-    def _permit_for(self, simulation: object, now_ms: float) -> _Permit | None:
+    def _permit_for(self, control: object, now_ms: float) -> _Permit | None:
         """The permit, if it is for this run and is not used up."""
         permit = self._state.permit
-        if permit is None or permit.simulation is not simulation or now_ms >= permit.until_ms:
+        if permit is None or permit.control is not control or now_ms >= permit.until_ms:
             return None
         return None if permit.has_arrived and permit.has_arrived() else permit
 
@@ -252,15 +252,15 @@ class SlowMotion:
 
     def allow(self, now_ms: float, span_ms: float) -> None:
         """Let the calls advance by one more slice."""
-        simulation = self._simulation
-        permit = self._permit_for(simulation, now_ms)
+        control = self._control
+        permit = self._permit_for(control, now_ms)
         unused_ms = permit.until_ms - now_ms if permit and not permit.has_arrived else 0.0
-        self._change(permit=_Permit(simulation, now_ms + min(unused_ms, MAX_CREDIT_MS) + span_ms))
+        self._change(permit=_Permit(control, now_ms + min(unused_ms, MAX_CREDIT_MS) + span_ms))
         self._wakeup.set()
 
     def allow_step(self, now_ms: float, has_arrived: Callable[[], bool]) -> None:
         """While the lab is paused, let the calls take single steps and actions until this holds."""
-        self._change(permit=_Permit(self._simulation, now_ms + NOTABLE_WITHIN_MS, has_arrived))
+        self._change(permit=_Permit(self._control, now_ms + NOTABLE_WITHIN_MS, has_arrived))
         self._wakeup.set()
 
     def hold(self) -> None:
@@ -275,15 +275,15 @@ class SlowMotion:
 
     def _text(self) -> str:
         code_speed = self.code_speed
-        simulation = self._simulation
-        view = simulation.view if simulation and code_speed is CodeSpeed.SLOW else None
+        control = self._control
+        view = control.view if control and code_speed is CodeSpeed.SLOW else None
         return slow_motion_text(code_speed, is_block=bool(self._state.blocks), view=view)
 
     # ---- for the simulation (raftcore/cluster/engine/pace.py)
 
-    def check_in(self, simulation: object) -> bool:
-        """Report that a call is using this simulation, and return whether it is in slow motion."""
-        if not self.is_on or simulation is not self._simulation:
+    def check_in(self, control: object) -> bool:
+        """Report that a call is using this run, and return whether it is in slow motion."""
+        if not self.is_on or control is not self._control:
             return False
         # The lab's own threads must never wait, and neither must a call that blocks the player.
         if is_unattended() or any(map(is_held_here, self._player_locks)):
@@ -296,13 +296,13 @@ class SlowMotion:
             self._line.show(cell, code_speed, self._text)
         return code_speed.holds_calls
 
-    def wait_for_time(self, simulation: object, now_ms: float, due_ms: float) -> float:
+    def wait_for_time(self, control: object, now_ms: float, due_ms: float) -> float:
         """Return the time up to which the call may run. Its next step is at `due_ms`."""
         if due_ms <= now_ms:
             return now_ms
         self._change(latest_wait_s=time.monotonic())
         self._wakeup.clear()
-        permit = self._permit_for(simulation, now_ms)
+        permit = self._permit_for(control, now_ms)
         if permit and permit.has_arrived:
             return min(due_ms, permit.until_ms)
         if permit and self._player.playing:
@@ -310,16 +310,16 @@ class SlowMotion:
         self._wakeup.wait(POLL_S)
         return now_ms
 
-    def wait_for_action(self, simulation: object, now_ms: float) -> bool:
+    def wait_for_action(self, control: object, now_ms: float) -> bool:
         """Return whether the call may take an action."""
-        permit = self._permit_for(simulation, now_ms)
+        permit = self._permit_for(control, now_ms)
         if self.code_speed is CodeSpeed.SLOW or (permit and permit.has_arrived):
             return True
         time.sleep(POLL_S)
         self._change(latest_wait_s=time.monotonic())
         return False
 
-    def timeout_advice(self, simulation: object) -> str:
+    def timeout_advice(self, control: object) -> str:
         """A sentence for the error of a client that has just given up, or ""."""
-        is_beside_lab = self._player.playing and simulation is self._simulation
+        is_beside_lab = self._player.playing and control is self._control
         return TIMEOUT_ADVICE if is_beside_lab and not self.is_on else ""

@@ -1,0 +1,1 @@
+"""The sentences and labels that several views show."""

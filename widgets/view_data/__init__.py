@@ -1,0 +1,1 @@
+"""The data and shapes that several views use."""

@@ -1,29 +1,44 @@
-"""The methods of Cluster that each take one kind of action immediately.
+"""The methods of `Cluster` that take actions.
 
-Each action is created with the time 0.0, which `_act_now` replaces with the current time.
+An immediate action is created with the time 0.0, which `_act_now` replaces with the current time.
 """
 
-from abc import ABC, abstractmethod
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
+from itertools import count
 from typing import Literal, cast
 
+from msgspec.structs import replace
+
 from raftcore._support.arguments import without_none
+from raftcore._support.natural_order import sorted_naturally
 from raftcore._support.reprs import short_repr
 from raftcore.arguments.public import public_class
 from raftcore.arguments.scalars import check_bool
-from raftcore.arguments.server_names import AnyServer, AnyServers, plain_name
+from raftcore.arguments.server_names import (
+    EVERY_SERVER,
+    AnyServer,
+    AnyServers,
+    named_links,
+    plain_name,
+)
+from raftcore.cluster.api.state_properties import StateProperties
 from raftcore.cluster.drivers.workload import with_clients
-from raftcore.cluster.engine.apply_action import ProcessAction
-from raftcore.errors import ConfigError
-from raftcore.formats.scenario import Scenario
-from raftcore.statemachine.command_text import parse_commands
-from raftcore.user_code.applications.client_programs import AnyPrograms
+from raftcore.cluster.engine.apply_message_action import oldest_message
+from raftcore.cluster.state.lease_reads import check_leases_of_workload
+from raftcore.consensus.rule_table import Rules
+from raftcore.errors import (
+    ConfigError,
+    ControlError,
+)
+from raftcore.statemachine.command_text import parse_action, parse_commands
+from raftcore.user_code.applications.client_programs import AnyPrograms, name_programs
 from raftcore.vocabulary import actions
-from raftcore.vocabulary.actions import TIMING
+from raftcore.vocabulary.actions import TIMING, Action, check_action
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Command
-from raftcore.vocabulary.config import Config, takes_settings
-from raftcore.vocabulary.validation import check_server_arguments, flatten_groups
+from raftcore.vocabulary.config import takes_settings
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.validation import check_server_arguments, flatten_groups, sorted_names
 
 # The methods take their default arguments from these two actions.
 WORKLOAD = actions.StartWorkload(0.0)
@@ -31,35 +46,39 @@ NEMESIS = actions.StartNemesis(0.0)
 
 
 @public_class
-class ActionMethods(ABC):
+class ActionMethods(StateProperties):
     """Faults and operator requests. Each method raises what `Cluster.act` raises."""
 
-    @property
-    @abstractmethod
-    def config(self) -> Config:
-        """The current configuration."""
+    def act(self, action: Action) -> None:
+        """Take an action now, or schedule it if its `at_ms` is in the future.
 
-    @property
-    @abstractmethod
-    def server_ids(self) -> tuple[ServerId, ...]:
-        """The names of all servers."""
+        Events that are due now come first. A refused action has no other effect.
 
-    @property
-    @abstractmethod
-    def scenario(self) -> Scenario:
-        """The settings and the actions so far."""
+        Args:
+            action: One of `raftcore.actions`, such as `Crash(at_ms=500, server="S1")`.
 
-    @abstractmethod
-    def _act_now(self, action: actions.Action) -> object:
-        """Take an action now, regardless of its `at_ms`."""
+        Raises:
+            ServerNotFound: The action names an unknown server.
+            ClientNotFound: A client's name is invalid.
+            ControlError: The action is not possible in the current state.
+            ConfigError: A value is invalid.
+            CommandError: The command is invalid or too large.
+        """
+        simulation = self._simulation
+        action = check_action(parse_action(action, simulation.world.scenario.commands))
+        check_leases_of_workload(simulation.world, action)
+        simulation.act(action)
 
-    @abstractmethod
-    def _act_on_servers(self, server_actions: Sequence[ProcessAction]) -> None:
-        """Take actions on different servers now, or none of them if one is refused."""
+    def _act_now(self, action: Action) -> None:
+        """Take an action now, regardless of its `at_ms`. Raises what `act` raises."""
+        self._simulation.act_now(action)
 
-    @abstractmethod
     def _start_programs(self, settings: actions.StartWorkload, programs: AnyPrograms) -> None:
-        """Start a workload of these client programs now."""
+        with self._lock:
+            programs_by_name, names = name_programs(programs, self._world.rules.programs)
+            action = check_action(replace(settings, programs=names))
+            self._world.rules = replace(self._world.rules, programs=programs_by_name)
+        self._act_now(action)
 
     # ---- load and faults
 
@@ -190,7 +209,7 @@ class ActionMethods(ABC):
         """
         names = flatten_groups(servers)
         check_server_arguments("crash", names)
-        self._act_on_servers([actions.Crash(0.0, name, power_loss) for name in names])
+        self._simulation.act_on_servers([actions.Crash(0.0, name, power_loss) for name in names])
 
     def restart(self, *servers: AnyServers) -> None:
         """Start one or more crashed servers from their disks.
@@ -206,17 +225,21 @@ class ActionMethods(ABC):
         """
         names = flatten_groups(servers)
         check_server_arguments("restart", names)
-        self._act_on_servers([actions.Restart(0.0, name) for name in names])
+        self._simulation.act_on_servers([actions.Restart(0.0, name) for name in names])
 
     def pause(self, *servers: AnyServer) -> None:
         """Pause one or more servers. Messages to them are queued."""
         check_server_arguments("pause", servers)
-        self._act_on_servers([actions.Pause(0.0, plain_name(server)) for server in servers])
+        self._simulation.act_on_servers(
+            [actions.Pause(0.0, plain_name(server)) for server in servers]
+        )
 
     def resume(self, *servers: AnyServer) -> None:
         """Resume one or more paused servers. They process the queued messages immediately."""
         check_server_arguments("resume", servers)
-        self._act_on_servers([actions.Resume(0.0, plain_name(server)) for server in servers])
+        self._simulation.act_on_servers(
+            [actions.Resume(0.0, plain_name(server)) for server in servers]
+        )
 
     def time_out(self, server: AnyServer) -> None:
         """Make a server's election timer expire now, as if its clock had jumped.
@@ -250,6 +273,28 @@ class ActionMethods(ABC):
         """
         self._act_now(actions.SetClockRate(0.0, plain_name(server), rate))
 
+    def swap_rules(self, rules: Rules, server: ServerId | None = None) -> None:
+        """Replace the rules of a running cluster, starting with the next message.
+
+        Args:
+            rules: The new rules. `Rules()` restores Raft's own. Servers keep their state.
+            server: The server that gets them. The default is all servers.
+
+        Raises:
+            ConfigError: A rule has no name, so a scenario could not refer to it.
+        """
+        if not isinstance(rules, Rules):
+            raise ConfigError(
+                f"{short_repr(rules)} is not a table of rules; pass one: "
+                "Rules(answer_request_vote=mine)"
+            )
+        self._simulation.wait_to_act()
+        with self._lock:
+            if server is not None:
+                self._world.server(server)  # raises if there is no such server
+            self._world.rules, names = self._world.rules.name_table(rules)
+            self._act_now(actions.SwapRules(0.0, names, server))
+
     def take_snapshot(self, server: AnyServer) -> None:
         """Make the server take a snapshot of what it has applied, and compact its log (§7)."""
         self._act_now(actions.TakeSnapshot(0.0, plain_name(server)))
@@ -262,7 +307,164 @@ class ActionMethods(ABC):
         """
         self._act_now(actions.TransferLeadership(0.0, plain_name(target)))
 
+    # ---- membership
+
+    def create_server(self, server: ServerId | None = None) -> ServerId:
+        """Create a server with an empty disk that is not a member yet, and return its name.
+
+        It joins the largest group of a partition, and can't reach an isolated server. If it reuses
+        a name, it keeps that name's links.
+
+        Args:
+            server: Its name; by default the first unused one. You can reuse a crashed server's name
+                once all others know that it was removed and none of its messages is in flight.
+
+        Raises:
+            ControlError: The name is taken, there are already 99 servers, or one runs your own
+                Raft.
+        """
+        self._simulation.wait_to_act()
+        with self._lock:
+            if server is None:
+                names = (f"S{number}" for number in count(1))
+                server = next(name for name in names if name not in self._world.servers)
+            self._act_now(actions.CreateServer(0.0, server))
+            return server
+
+    def change_membership(
+        self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()
+    ) -> None:
+        """Ask the leader to change the cluster's membership (§6).
+
+        The change happens as the cluster runs. `view.configuration` shows its progress.
+
+        Args:
+            voters: All servers that should have a vote.
+            learners: All servers that should receive the log without voting.
+
+        Raises:
+            ServerNotFound: A server does not exist. Call `create_server` first.
+            ControlError: There is no leader, or it can't start this change now.
+        """
+        self._act_now(actions.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners)))
+
+    def add_server(self, server: ServerId | None = None) -> ServerId:
+        """Ask the leader to add a voter, and return the voter's name.
+
+        As the cluster runs, the server first catches up on the log, and then gets its vote.
+        If the leader is deposed first, the change may be lost; call this again with that name.
+
+        The leader gives up, and the server stays a learner, if a round of catching up takes over
+        ten election timeouts, or if none of ten rounds takes less than one (thesis 4.2.1). With
+        limited bandwidth, a round may take longer while the server answers heartbeats. But it
+        never catches up while clients fill the link, so lower the load first.
+
+        Args:
+            server: The server to add, which is created if necessary. The default is a new server.
+
+        Raises:
+            ControlError: It is already a voter or can't be created, or no leader can start the
+                change now.
+        """
+        with self._simulation.one_gesture("add a server"):
+            configuration = self._world.configuration
+            if isinstance(server, str) and server in configuration.voters:
+                voters_text = ", ".join(sorted_naturally(configuration.voters))
+                raise ControlError(f"{server} is already a voter; the voters are {voters_text}")
+            # Check first that the leader would accept, since a later refusal would leave a new
+            # server behind.
+            self._world.leader_for_change(Configuration((*configuration.voters, "a new server")))
+            if isinstance(server, str) and server in self._world.servers:
+                name = server
+            else:
+                name = self.create_server(server)
+            self.change_membership(
+                {*configuration.voters, name}, set(configuration.learners) - {name}
+            )
+            return name
+
+    def remove_server(self, server: AnyServer) -> None:
+        """Ask the leader to remove a server from the membership. The server keeps running.
+
+        Raises:
+            ControlError: It is not a member, or no leader can start the change now.
+        """
+        name = plain_name(server)
+        self._simulation.wait_to_act()
+        with self._lock:
+            configuration = self._world.configuration
+            self._world.server(name)  # raises if there is no such server
+            if name not in configuration.members:
+                members_text = ", ".join(sorted_naturally(configuration.members))
+                raise ControlError(f"{name} is not a member; the members are {members_text}")
+            self.change_membership(
+                set(configuration.voters) - {name}, set(configuration.learners) - {name}
+            )
+
     # ---- the network
+
+    def partition(self, *groups: Iterable[AnyServer]) -> None:
+        """Split the network, so that messages pass only within each group.
+
+        This replaces earlier partitions and cuts. `heal` reconnects everything. A server that is
+        created later joins the group with the most servers; in a tie, the last of them.
+
+        Args:
+            *groups: Names of servers and clients. The servers that you omit form one more group.
+                The clients that you omit can reach every server, or with regions, every server
+                that their region can reach.
+
+        Raises:
+            ServerNotFound: A name is not in this cluster.
+
+        Examples:
+            >>> from raftcore import Cluster
+            >>> Cluster(size=5).partition({"S1", "S2"}, {"S3", "S4", "S5"})
+        """
+        self._act_now(actions.Partition(0.0, tuple(sorted_names(group) for group in groups)))
+
+    def set_link(
+        self,
+        source: AnyServer,
+        target: AnyServer = EVERY_SERVER,
+        *,
+        up: bool | None = None,
+        delay_ms: float | tuple[float, float] | None = None,
+        loss: float | None = None,
+        duplication: float | None = None,
+        reordering: float | None = None,
+    ) -> None:
+        """Change one direction of a link, or all links of a server. Omitted settings stay.
+
+        Args:
+            source: The sending server or client.
+            target: The receiving server or client. At least one end must be a server. By
+                default, both directions between `source` and each other server change.
+            up: False cuts the link, and True reconnects it.
+            delay_ms: The delay in simulated milliseconds: one number, or (shortest, longest).
+            loss: The probability that a message is lost.
+            duplication: The probability that a message arrives twice.
+            reordering: The probability that a message is delayed so that later ones overtake it.
+        """
+        changes = without_none(
+            up=up, delay_ms=delay_ms, loss=loss, duplication=duplication, reordering=reordering
+        )
+        with self._simulation.one_gesture():
+            for ends in named_links(source, target, self.server_ids):
+                self._act_now(actions.SetLink(0.0, *ends, **changes))
+
+    def cut(self, one: AnyServer, other: AnyServer) -> None:
+        """Cut a link in both directions."""
+        self._set_both(one, other, up=False)
+
+    def mend(self, one: AnyServer, other: AnyServer) -> None:
+        """Reconnect a link that was cut, in both directions."""
+        self._set_both(one, other, up=True)
+
+    def _set_both(self, one_end: AnyServer, other_end: AnyServer, up: bool) -> None:
+        with self._simulation.one_gesture():
+            self.set_link(one_end, other_end, up=up)
+            self.set_link(other_end, one_end, up=up)
 
     def isolate(self, server: AnyServer) -> None:
         """Cut all links between the server and the other servers, in both directions."""
@@ -333,6 +535,21 @@ class ActionMethods(ABC):
         """
         self._act_now(actions.HoldMessage(0.0, message))
 
+    def release_message(self, message: int | AnyServer, target: AnyServer | None = None) -> None:
+        """Deliver a message now, held or not.
+
+        Args:
+            message: Its id in `view.messages`. Or its sender, for the oldest one to `target`.
+            target: Its receiver, as in `release_message("S1", "S2")`.
+
+        Raises:
+            ControlError: No such message is on its way.
+        """
+        with self._simulation.one_gesture():
+            if target is not None:
+                message = oldest_message(self.view, message, target)
+            self._act_now(actions.ReleaseMessage(0.0, cast("int", message)))
+
     def delay_message(self, message: int, by_ms: float) -> None:
         """Delay a message by `by_ms` simulated milliseconds, given its id in `view.messages`."""
         self._act_now(actions.DelayMessage(0.0, message, by_ms))
@@ -388,4 +605,6 @@ class ActionMethods(ABC):
             ServerNotFound: A name is not in this cluster.
         """
         check_server_arguments("wipe", servers)
-        self._act_on_servers([actions.Wipe(0.0, plain_name(server)) for server in servers])
+        self._simulation.act_on_servers(
+            [actions.Wipe(0.0, plain_name(server)) for server in servers]
+        )

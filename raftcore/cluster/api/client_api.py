@@ -6,6 +6,7 @@ simulation in each call, and `require_same_run` raises if a switch happened duri
 """
 
 from collections.abc import Callable
+from functools import partial
 from random import Random
 from typing import Any
 
@@ -22,6 +23,7 @@ from raftcore.cluster.clients.client_calls import (
 )
 from raftcore.cluster.clients.sim_client import SubmittedCommand
 from raftcore.cluster.engine.simulation import Simulation
+from raftcore.cluster.engine.waits import explain_unknown_outcome, finish
 from raftcore.trace.handle import require_same_run
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
@@ -191,7 +193,7 @@ class Client(Named):
             return self._finish(simulation, operation)
 
     def _finish(self, simulation: Simulation, operation: SubmittedCommand) -> Completed:
-        answer = simulation.finish(operation)
+        answer = finish(simulation, operation)
         require_same_run(simulation, self._current_simulation())
-        require_outcome(answer, simulation.explain_unknown_outcome)
+        require_outcome(answer, partial(explain_unknown_outcome, simulation))
         return answer

@@ -1,6 +1,7 @@
 """The public class `ClientOperation`, which `Cluster.submit` returns."""
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any, NamedTuple
 
 from raftcore._support.reprs import short_repr
@@ -9,6 +10,7 @@ from raftcore.cluster.api.submission import Submission
 from raftcore.cluster.clients.client_calls import require_outcome, result_of
 from raftcore.cluster.clients.sim_client import SubmittedCommand
 from raftcore.cluster.engine.simulation import Simulation
+from raftcore.cluster.engine.waits import explain_unknown_outcome, finish
 from raftcore.errors import ControlError
 from raftcore.statemachine.command_text import format_command
 from raftcore.statemachine.display_text import short_command
@@ -114,9 +116,9 @@ class ClientOperation:
                 f"{short_command(self._state.command)} was undone: it is not part of the run "
                 "that the lab has switched to; submit it again"
             )
-        answer = simulation.finish(state)
+        answer = finish(simulation, state)
         require_same_run(simulation, self._current_simulation())
-        require_outcome(answer, simulation.explain_unknown_outcome)
+        require_outcome(answer, partial(explain_unknown_outcome, simulation))
         return result_of(answer)
 
     # ---- from the client

@@ -18,8 +18,10 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, shortened
+from raftcore.cluster.api.handle import ClusterHandle, simulation_of
+from raftcore.cluster.api.state_properties import StateProperties
 from raftcore.cluster.engine.gestures import Gesture
-from raftcore.cluster.engine.simulation import RequestedAction, Simulation
+from raftcore.cluster.engine.requests import RequestedAction
 from raftcore.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.formats.migrations.links import (
     CODE_FIELD,
@@ -184,8 +186,9 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
         return replace(shared_run, scenario=scenario)
 
 
-def shared_run_of(run: Run, simulation: Simulation, at_ms: float | None = None) -> SharedRun:
+def shared_run_of(run: StateProperties, at_ms: float | None = None) -> SharedRun:
     """The run up to a moment, for a URL; by default the present. Raises ControlError."""
+    simulation = simulation_of(run)
     with simulation.lock:
         if at_ms is None or at_ms >= run.now_ms:
             simulation.complete_moment()  # a link can't stop between two events of one moment
@@ -199,13 +202,13 @@ def shared_run_of(run: Run, simulation: Simulation, at_ms: float | None = None) 
         )
 
 
-def changed_run_warning(source: str, replay: Simulation) -> str:
+def changed_run_warning(source: str, replay: ClusterHandle) -> str:
     """The warning for a replay that does not match its source, such as "link" or "recording"."""
     warning = (
         f"This {source} is from another version of the lab, and the run that you get here may "
         "differ from the original. The changelog lists the runs that were corrected."
     )
-    refused_actions = replay.refused_actions
+    refused_actions = simulation_of(replay).refused_actions
     if refused_actions:
         first = refused_actions[0]
         warning += (

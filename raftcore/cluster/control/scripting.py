@@ -5,7 +5,8 @@ from collections.abc import Set as AbstractSet
 from functools import wraps
 from typing import cast
 
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import Event
 

@@ -25,7 +25,7 @@ from raftcore.cluster.state.program_state import Line, ProgramState
 from raftcore.cluster.state.world import SimWorld
 from raftcore.errors import Refused, RuleError, UnknownOutcomeError
 from raftcore.user_code.applications.client_programs import program_title
-from raftcore.user_code.applications.commands import describe_error, kind_and_place
+from raftcore.user_code.applications.functions import describe_error, kind_and_place
 from raftcore.user_code.applications.unawaited import (
     AnyCoroutine,
     reporting_unawaited,

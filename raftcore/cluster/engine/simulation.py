@@ -2,7 +2,7 @@
 
 A step is one call from the clock's queue: a message arrives, a timer expires or a sync ends. Every
 way to let time pass ends in `_advance_time`, and every requested action in `_apply`. Time passes
-up to a given moment in `_run_batch`, and until something holds in `_step_until`.
+up to a given moment in `_run_batch`, and step by step in `_step_until`, for waits.py.
 
 Steps run in batches of at most STEPS_PER_BATCH, inside three context managers:
 
@@ -25,27 +25,19 @@ savepoints are taken just before a user's actions.
 
 import math
 from _thread import RLock
-from collections.abc import Callable, Collection, Container, Iterable, Iterator, Sequence
-from collections.abc import Set as AbstractSet
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
 from functools import partial
 from heapq import heappop, heappush
 from typing import Any, NamedTuple, Self
 
-from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
+from raftcore._support.locks import is_held_here
 from raftcore._support.reprs import summary
 from raftcore.arguments.scalars import LONGEST_MS
 from raftcore.checks.causes import Diagnosis
-from raftcore.checks.liveness.lagging_members import (
-    converged_leader,
-    describe_divergence,
-    describe_halts,
-    describe_lag,
-    is_wait_over,
-)
 from raftcore.checks.violation import Violation
 from raftcore.cluster.clients.caller_random import CallerRandom
 from raftcore.cluster.clients.sim_client import SubmittedCommand
@@ -59,6 +51,7 @@ from raftcore.cluster.engine.apply_action import (
 from raftcore.cluster.engine.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.engine.gestures import Gesture, GestureTracker
 from raftcore.cluster.engine.pace import Pace
+from raftcore.cluster.engine.requests import RequestedAction
 from raftcore.cluster.engine.run_progress import RunProgress
 from raftcore.cluster.engine.run_relations import RunRelations
 from raftcore.cluster.network.clock import VirtualClock
@@ -75,41 +68,29 @@ from raftcore.cluster.state.savepoints import (
 )
 from raftcore.cluster.state.world import SimWorld
 from raftcore.errors import (
-    ConditionNotReached,
     ControlError,
     IncompleteStepError,
     NotSendableError,
     RaftLabError,
 )
-from raftcore.explain.answer import timeout_note
-from raftcore.explain.pending import why_gave_up
-from raftcore.explain.short_timers import timer_note
 from raftcore.formats.migrations.tasks import is_former_task
-from raftcore.formats.scenario import Scenario, gesture_numbers
+from raftcore.formats.scenario import Scenario
 from raftcore.server import Server
 from raftcore.statemachine.command_text import parse_command
-from raftcore.statemachine.display_text import short_command
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.user_code.applications.commands import CommandSet
+from raftcore.user_code.common.rule_code import ProgramSources
 from raftcore.user_code.common.step_guard import StepGuard, is_refusal
 from raftcore.user_code.common.supervisor import RuleSupervisor
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import Action, MessageAction, StartWorkload, Submit, check_action
-from raftcore.vocabulary.basic_types import LEADER, ClientId, ServerId, Term
+from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Command
-from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.times import is_same_time, precise_time, time_after
-from raftcore.vocabulary.validation import check_time
-
-WAIT_ADVICE = (
-    "If a fault is the cause, repair it; if the cluster needs more time, pass a longer limit_ms"
-)
 
 STEPS_PER_BATCH = 256
 """How many steps run before another thread may act."""
-
-IDLE_POLL_MS = 10.0
-"""How often a wait tests its condition once no event is left before its limit."""
 
 
 type RunClock = Callable[[VirtualClock, float, int], bool]
@@ -132,12 +113,6 @@ def _one_step_per_call(run_one: RunClock) -> RunClock:
     return run
 
 
-def is_held_here(lock: Any) -> bool:
-    """Whether the current thread holds this RLock."""
-    is_held: bool = lock._is_owned()  # noqa: SLF001  no public method says so
-    return is_held
-
-
 def _catch_up_messages(world: SimWorld, actions: list[Action]) -> int:
     """Estimate how many messages correct rules may need to bring all servers up to date.
 
@@ -148,52 +123,6 @@ def _catch_up_messages(world: SimWorld, actions: list[Action]) -> int:
     largest_bytes = max((len(snapshot.data) for snapshot in snapshots if snapshot), default=0)
     chunks = largest_bytes // world.config.snapshot_chunk_bytes
     return len(world.servers) * (chunks + len(actions) + world.workload_commands)
-
-
-class RequestedAction(Struct, gc=False):
-    """An action requested at `requested_ms`, to be taken at its own `at_ms`.
-
-    `is_undone` means that this run is a fork that leaves the action out. `was_refused` means that
-    the action was impossible when its time came. `is_planned` means that the request was not made
-    in this run: it comes from a scenario, or was kept by an Undo.
-    """
-
-    requested_ms: float
-    action: Action
-    gesture: Gesture
-    is_undone: bool = False
-    was_refused: bool = False
-    is_planned: bool = False
-
-    @property
-    def is_void(self) -> bool:
-        """Whether the action was undone or refused."""
-        return self.is_undone or self.was_refused
-
-    def in_fork(self, at_ms: float, undone: bool) -> RequestedAction:
-        """Copy this request for a fork at `at_ms`.
-
-        A refusal after `at_ms` is forgotten, since the action may be possible in the fork.
-        """
-        return replace(
-            self,
-            is_undone=self.is_undone or undone,
-            was_refused=self.was_refused and self.action.at_ms <= at_ms,
-        )
-
-
-def scenario_requests(scenario: Scenario, latest_ms: float = math.inf) -> list[RequestedAction]:
-    """A request for each action of a scenario.
-
-    Each action counts as requested at its own time, or at `latest_ms` if that is earlier.
-    """
-    gestures: dict[int, Gesture] = {}
-    requests = []
-    for action, number in zip(scenario.actions, gesture_numbers(scenario), strict=True):
-        requested_ms = min(action.at_ms, latest_ms)
-        gesture = gestures.setdefault(number, Gesture(requested_ms))
-        requests.append(RequestedAction(requested_ms, action, gesture, is_planned=True))
-    return requests
 
 
 class _Scheduled(NamedTuple):
@@ -325,6 +254,18 @@ class Simulation:
         """The error that interrupted a step and ended the run; "" if there was none."""
         return self.step_guard.cause
 
+    def commands(self) -> CommandSet:
+        """The user's own commands."""
+        return self.world.commands
+
+    def program_sources(self) -> ProgramSources:
+        """How generated code names the client programs."""
+        return self.world.rules.program_sources()
+
+    def submitted_count(self, client: ClientId) -> int:
+        """How many commands this client has been given."""
+        return self.world.clients[client].submitted
+
     # ---- time
 
     def own_clock(self) -> RLock:
@@ -369,7 +310,7 @@ class Simulation:
         """Execute everything up to and including `until_ms`."""
         with closing(RunProgress(until_ms)) as progress:
             while True:
-                stop_ms = self._approach(until_ms)
+                stop_ms = self.approach(until_ms)
                 has_reached_stop = self._run_batch(stop_ms)
                 if has_reached_stop and stop_ms == until_ms:
                     return
@@ -403,180 +344,7 @@ class Simulation:
 
     def step(self) -> bool:
         """Run to the next event, for at most one batch. Return False if nothing is left."""
-        return self._as_batch(partial(self._step_to_event, LONGEST_MS))
-
-    def run_until(
-        self,
-        is_reached: Callable[[], object],
-        name: str,
-        limit_ms: float,
-        after: AbstractSet[type[Event]],
-        runs_to_limit: bool,
-    ) -> None:
-        """Run until the condition with this name holds. Raises ConditionNotReached.
-
-        The condition is tested after each event of a kind in `after`, and after each batch. If
-        `after` is empty, it is tested after every event. With `runs_to_limit`, the clock moves on
-        to the limit even when no step is left before it. Otherwise it stays at the last step.
-        """
-        self.require_trace()
-        until_ms = self._end_of_wait(limit_ms)
-        step_to_event = partial(self._step_to_event_of, after, until_ms)
-        while not is_reached():
-            tested_ms = self.world.now_ms  # a condition that calls a client lets time pass too
-            has_advanced = tested_ms <= until_ms and self._as_batch(step_to_event)
-            if runs_to_limit and not has_advanced and tested_ms < until_ms:
-                self._pass_idle_time(until_ms)
-                has_advanced = True
-            if not has_advanced:
-                failure = f"the condition ({name}) did not hold"
-                members = self.view.configuration.members  # the condition may depend on any
-                raise self._not_reached(failure, limit_ms, awaited=members)
-
-    def _end_of_wait(self, limit_ms: float) -> float:
-        """When a wait that begins now gives up. Rounding never shortens it."""
-        now_ms = self.world.now_ms
-        end_ms = max(now_ms + limit_ms, time_after(now_ms, limit_ms))
-        return min(end_ms, LONGEST_MS)
-
-    def _pass_idle_time(self, until_ms: float) -> None:
-        """Move the clock a little towards `until_ms`, although no step is due before then.
-
-        A condition may depend on the time alone, so it must be tested along the way.
-        """
-        now_ms = self.world.now_ms
-        idle_ms = now_ms - self.require_trace().end_ms
-        step_ms = max(IDLE_POLL_MS, idle_ms // 100)  # The steps grow, since a limit may be years.
-        self.run_to(min(now_ms + step_ms, until_ms))
-
-    def run_until_elected(self, limit_ms: float) -> ServerId:
-        """Run until a majority follows a new leader, and return its name."""
-        world = self.world
-        with self.lock:
-            former_leader = world.leader
-            former_term = (
-                world.servers[former_leader].node.state.current_term if former_leader else 0
-            )
-
-        def new_leader() -> ServerId | None:
-            if self._winner_after(former_term) is None:  # much faster than looking for a majority
-                return None
-            leader = world.leader
-            is_new = leader and world.servers[leader].node.state.current_term > former_term
-            return leader if is_new else None
-
-        if former_leader:
-            failure = f"{former_leader} was the leader already, and no election replaced it"
-            advice = (
-                "To accept the current leader too, write "
-                f"`cluster.leader or cluster.run_until_elected()`. {WAIT_ADVICE}"
-            )
-        else:
-            failure = "no election gave a leader that a majority follows"
-            advice = WAIT_ADVICE
-        until_ms = self._end_of_wait(limit_ms)
-        elected_leader = self._wait_up_to_limit(new_leader, until_ms)
-        if elected_leader is None:
-            raise self._not_reached(failure, limit_ms, advice)
-        return elected_leader
-
-    def run_until_converged(self, limit_ms: float) -> ServerId:
-        """Run until the running members have a leader's log and store, and return its name."""
-        trace = self.require_trace()
-        until_ms = self._end_of_wait(limit_ms)
-
-        def final_view() -> ClusterView | None:
-            view = trace.view()
-            return view if is_wait_over(view) else None
-
-        view = self._wait_up_to_limit(final_view, until_ms)
-        if view is None:
-            view = self.view
-        if leader := converged_leader(view):
-            return leader
-        if halts := describe_halts(view):
-            raise ConditionNotReached(f"the cluster did not converge. {halts}")
-        if divergence := describe_divergence(view):
-            raise ConditionNotReached(f"the servers have diverged: {divergence}")
-        advice = WAIT_ADVICE
-        if self.world.stop_workload:
-            advice = f"A workload can keep followers behind, so call stop_workload(). {advice}"
-        cause = describe_lag(view)
-        raise self._not_reached("the cluster did not converge", limit_ms, advice, cause)
-
-    def run_until_won(self, limit_ms: float = 60_000) -> ServerId:
-        """Run until a server wins the next election, and return it before the others know.
-
-        Raises ConditionNotReached.
-        """
-        limit_ms = check_time("wait for", limit_ms)
-        states = [server.node.state for server in self.world.servers.values()]
-        former_term = max(
-            (state.current_term for state in states if state.role is LEADER), default=0
-        )
-        winner = self._wait_for(
-            partial(self._winner_after, former_term), self._end_of_wait(limit_ms)
-        )
-        if winner is None:
-            raise self._not_reached("nobody won an election", limit_ms)
-        return winner
-
-    def _winner_after(self, term: Term) -> ServerId | None:
-        """A server that has become the leader of a later term, even if nobody follows it yet."""
-        for name, server in self.world.servers.items():
-            if server.node.state.role is LEADER and server.node.state.current_term > term:
-                return name
-        return None
-
-    def _not_reached(
-        self,
-        failure: str,
-        limit_ms: float,
-        advice: str = WAIT_ADVICE,
-        cause: str = "",
-        awaited: Collection[ServerId] = (),
-    ) -> ConditionNotReached:
-        world = self.world
-        with self.lock:
-            state = f"the run is at {world.now_ms:,.0f} ms and the leader is {world.leader}"
-            is_idle = self.next_ms == math.inf
-        if world.now_ms >= LONGEST_MS:
-            return ConditionNotReached(
-                f"{failure} before the run reached its time limit, {LONGEST_MS:g} ms"
-            )
-        if is_idle:
-            advice = (
-                "Nothing is left to happen, so more time would change no server; restart or "
-                "resume those that have stopped"
-            )
-        text = f"{failure} within {precise_time(limit_ms)}; {state}."
-        if cause:
-            return ConditionNotReached(f"{text}\n{cause}\n{advice}")
-        if note := self._delay_note(awaited):
-            return ConditionNotReached(f"{text} {note}\n{advice}")
-        return ConditionNotReached(f"{text} {advice}")
-
-    def explain_unknown_outcome(self, answer: Completed) -> str:
-        """Why a client gave up, from the state at that time; "" if nothing is known."""
-        trace = self._trace
-        if trace is None:
-            return self._delay_note()
-        with self.lock:
-            position = trace.position_before(answer.at_ms)
-            while trace[position] != answer:
-                position += 1
-            view = replace(trace.view_after(position), at_ms=answer.at_ms)
-            explanation = why_gave_up(view, answer.client)
-        advice = self.pace.timeout_advice(self) if self.pace else ""
-        return f"{explanation}\n{advice}" if advice else explanation
-
-    def _delay_note(self, awaited: Collection[ServerId] = ()) -> str:
-        """Sentences to append to the error of a wait for a majority and these servers, or ""."""
-        if self._trace is None:
-            return timer_note(self.world.config)
-        with self.lock:
-            view = self.view
-        return timeout_note(view, awaited)
+        return self.as_batch(partial(self.step_to_event, LONGEST_MS))
 
     def submit_for_user(
         self, command: Command | str, client: ClientId, through: ServerId | None
@@ -599,64 +367,7 @@ class Simulation:
         assert operation is not None  # a Submit that is not refused always begins one
         return operation
 
-    def finish(self, submitted: SubmittedCommand) -> Completed:
-        """Let time pass until the client knows the outcome, or has given up.
-
-        Raises ControlError if the run ends first.
-        """
-        if submitted.answer:
-            return submitted.answer
-        with self.own_clock():
-            answer = self._wait_for(lambda: submitted.answer, LONGEST_MS)
-        if answer is None:
-            raise ControlError(
-                f"the run has reached its time limit, {LONGEST_MS:g} ms, and "
-                f"{short_command(submitted.command)} has no answer yet"
-            )
-        return answer
-
-    def _wait_for[T](self, find: Callable[[], T | None], until_ms: float) -> T | None:
-        """Run until `find` has a result, and return it; None if there is none by `until_ms`."""
-
-        def is_found() -> bool:
-            return find() is not None
-
-        while True:
-            with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                if is_found():  # another thread may have acted, or owned the clock before
-                    return find()
-            can_continue = self._as_batch(lambda step_until: step_until(is_found, until_ms))
-            with self.lock:
-                if is_found() or not can_continue:
-                    return find()
-
-    def _wait_up_to_limit[T](self, find: Callable[[], T | None], until_ms: float) -> T | None:
-        """Like `_wait_for`, but without a result, the clock moves on to `until_ms`."""
-        while (result := self._wait_for(find, until_ms)) is None:
-            # Nothing is left to happen, but in slow motion a click may still restart a server.
-            self._approach(until_ms)
-            with self.lock:
-                if self.next_ms > until_ms:
-                    self.run_to(until_ms)
-                    break
-        return result
-
-    def _step_to_event_of(
-        self, kinds: AbstractSet[type[Event]], until_ms: float, step_until: StepUntil
-    ) -> bool:
-        """Repeat `_step_to_event`, for at most one batch, until an event is of these kinds."""
-        trace = self._trace
-        # `run_until` has required a trace.
-        assert trace is not None
-        for _ in range(STEPS_PER_BATCH if kinds else 1):
-            length_before = len(trace)
-            if not self._step_to_event(until_ms, step_until):
-                return False
-            if not kinds.isdisjoint(map(type, trace[length_before:])):
-                break
-        return True
-
-    def _step_to_event(self, until_ms: float, step_until: StepUntil) -> bool:
+    def step_to_event(self, until_ms: float, step_until: StepUntil) -> bool:
         """Step until the trace grows. Return False if nothing is left to happen by `until_ms`."""
         trace = self._trace
         if trace is None:  # events can't be seen, so take one step
@@ -749,7 +460,7 @@ class Simulation:
             return None
         return pace if pace.check_in(self) else None
 
-    def _as_batch(self, run_steps: Callable[[StepUntil], bool]) -> bool:
+    def as_batch(self, run_steps: Callable[[StepUntil], bool]) -> bool:
         """Call `run_steps` with a way to take steps. In slow motion, each step locks for itself."""
         if self._slowing_pace():
             outcome = run_steps(self._step_slowly_until)
@@ -766,7 +477,7 @@ class Simulation:
                 next_ms = self.next_ms
             if next_ms > until_ms:
                 return False
-            allowed_ms = self._approach(next_ms)
+            allowed_ms = self.approach(next_ms)
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
                 next_ms = self.next_ms
                 if next_ms > allowed_ms:  # A click has taken that step, or removed it.
@@ -776,7 +487,7 @@ class Simulation:
                     break
         return True
 
-    def _approach(self, until_ms: float) -> float:
+    def approach(self, until_ms: float) -> float:
         """Wait until the pace allows the next step or `until_ms`, and return up to when to run.
 
         Meanwhile the clock moves at the lab's speed. At full speed, this returns `until_ms`.
@@ -885,38 +596,6 @@ class Simulation:
         ]
         return sorted(usable_savepoints, key=lambda savepoint: savepoint.position)
 
-    def actions_for_fork(self, at_ms: float, without: Container[int]) -> list[RequestedAction]:
-        """Copy the actions requested up to `at_ms`. Those at the positions `without` are undone."""
-        return [
-            request.in_fork(at_ms, undone=position in without)
-            for position, request in enumerate(self.requested_actions)
-            if request.requested_ms <= at_ms
-        ]
-
-    def actions_after_undo(self, at_ms: float, without: Container[int]) -> list[RequestedAction]:
-        """Copy the requests that follow `at_ms`, except the gestures at the positions `without`."""
-        undone_gestures = {
-            request.gesture
-            for position, request in enumerate(self.requested_actions)
-            if position in without
-        }
-        requests = [request for request in self.requested_actions if request.requested_ms > at_ms]
-        for scheduled in sorted(self._scheduled):
-            is_requested = scheduled.requested_ms < scheduled.due_ms
-            if not is_requested:
-                requests.append(scheduled.request)
-
-        kept_requests = []
-        for request in requests:
-            # A call that raised at once is dropped. A scheduled or planned action that was refused
-            # is kept, since the Undo may have made it possible.
-            is_immediate = not request.is_planned and request.action.at_ms == request.requested_ms
-            is_failed_call = request.was_refused and is_immediate
-            is_undone = request.is_undone or request.gesture in undone_gestures
-            if not is_failed_call and not is_undone:
-                kept_requests.append(replace(request, was_refused=False, is_planned=True))
-        return kept_requests
-
     def begin_replay(
         self,
         parent: Self,
@@ -964,6 +643,11 @@ class Simulation:
     def refused_actions(self) -> list[Action]:
         """The requested actions that were not possible when their time came."""
         return [request.action for request in self.requested_actions if request.was_refused]
+
+    @property
+    def planned_requests(self) -> list[RequestedAction]:
+        """The requests that a replay has yet to make, in their order."""
+        return [due.request for due in sorted(self._scheduled) if due.requested_ms >= due.due_ms]
 
     def repeat(self, requests: Iterable[RequestedAction]) -> None:
         """Replay another run's actions, each requested at its original time."""

@@ -42,7 +42,8 @@ from raftcore.formats.scenario import Scenario
 from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.trace.trace import Trace
-from raftcore.user_code.applications.commands import CommandSet, StoreInvariants
+from raftcore.user_code.applications.commands import CommandSet
+from raftcore.user_code.applications.invariants import StoreInvariants
 from raftcore.user_code.common.names import refuse_missing
 from raftcore.user_code.common.node_plugin import Adapter
 from raftcore.user_code.common.printing import PrintRecorder, called_through

@@ -17,7 +17,8 @@ from raftcore._support.arguments import takes_one_argument
 from raftcore._support.reprs import short_repr, summary
 from raftcore.arguments.keywords import KeywordsOnly
 from raftcore.arguments.scalars import check_count
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.errors import ConfigError
 from raftcore.formats.migrations.scenarios import without_pins
 from raftcore.formats.scenario import Scenario

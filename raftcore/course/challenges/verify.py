@@ -7,7 +7,9 @@ from msgspec.structs import replace
 
 from raftcore.arguments.public import public_function
 from raftcore.arguments.server_names import EVERY_SERVER
-from raftcore.cluster.api.cluster import Cluster, replay_to, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.forks import replay_to
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.cluster.engine.cluster_checks import CheckLevel
 from raftcore.course.challenges.attempt import (
     Attempt,

@@ -14,7 +14,8 @@ from raftcore._support.progress_line import progress_callback
 from raftcore._support.reprs import short_repr
 from raftcore.arguments.public import public_class, public_function
 from raftcore.checks.violation import Violation
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.exams.departures import Departures
 from raftcore.course.exams.first_harm import until_first_harm

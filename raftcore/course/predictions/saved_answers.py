@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.file_lock import locked
-from raftcore._support.reprs import short_repr, shortened
+from raftcore._support.reprs import short_repr
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.arguments.file_sizes import check_file_size
 from raftcore.arguments.paths import check_path
@@ -25,6 +25,7 @@ from raftcore.errors import (
     ControlError,
     FileError,
     RaftLabError,
+    describe_damage,
 )
 from raftcore.formats.migrations.scenarios import migrate_answered_scenario, without_any_pins
 from raftcore.formats.migrations.tasks import config_as_saved, situation_as_saved
@@ -187,7 +188,8 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
             answers.append(msgspec.structs.replace(answer, scenario=scenario))
     except (*UNREADABLE, ValueError, RaftLabError) as error:
         raise FileError(
-            f"{path} does not contain answers to predictions, or is damaged: {shortened(error)}"
+            f"{path} does not contain answers to predictions, or is damaged: "
+            f"{describe_damage(error)}"
         ) from None
     if file.format != FORMAT or not 1 <= file.version <= VERSION:
         raise FileError(

@@ -1,0 +1,1 @@
+"""Finds a student's code in the submitted files, and runs it in a sandbox."""

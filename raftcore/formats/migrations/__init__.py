@@ -15,6 +15,6 @@ A migration sets the settings that repeat the saved run. Only tasks.py changes h
 
 Earlier files don't list `fast_backtracking`. Its default is what all their runs did.
 
-Raise a format's version whenever an older release could not read its files, or would repeat them
-differently. The releases 1.x did not, so their files are told apart by the settings that they list.
+Raise a format's version only if its earlier files need a migration. An older release names a field
+that it does not know. The files of 1.x are told apart by the settings that they list.
 """

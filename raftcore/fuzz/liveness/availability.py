@@ -27,7 +27,8 @@ from raftcore.checks.liveness.convergence import (
     works_off_backlog,
 )
 from raftcore.checks.liveness.overdue import gave_up
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.cluster.clients.sim_client import SubmittedCommand
 from raftcore.cluster.control.scripting import run_until_view
 from raftcore.errors import ConditionNotReached

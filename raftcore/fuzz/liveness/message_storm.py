@@ -8,7 +8,8 @@ number of messages.
 
 from collections.abc import Collection
 
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.errors import RuleError
 from raftcore.user_code.common.supervisor import runaway_sentence
 

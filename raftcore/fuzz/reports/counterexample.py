@@ -17,8 +17,9 @@ from raftcore.checks.causes import Cause, Diagnosis
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
 from raftcore.cluster.api.codegen import INDENT, NONE_REFUSED, Refused, as_code, settings_code
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.errors import RaftLabError, RuleError
 from raftcore.formats.scenario import Scenario
 from raftcore.fuzz.application import TERMINATION, custom_properties

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Mapping
 from raftcore.fuzz.application import TERMINATION
 from raftcore.fuzz.reports.run_statistics import RunStatistics
 from raftcore.user_code.applications.bytecode import can_return
-from raftcore.user_code.applications.commands import Function
+from raftcore.user_code.applications.functions import Function
 
 
 def untested_properties(

@@ -11,7 +11,9 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from random import Random
 
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
+from raftcore.cluster.engine.waits import run_until_won
 from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.fuzz.runs.split_brain_nemesis import SplitBrainNemesis
@@ -92,7 +94,7 @@ class AimedFaults(SplitBrainNemesis):
         if self._mix.timeouts:
             with suppress(ControlError):
                 cluster.time_out(names[0])
-        return simulation_of(cluster).run_until_won(self.election_wait_ms)
+        return run_until_won(simulation_of(cluster), self.election_wait_ms)
 
     def let_server_fall_behind(self) -> None:
         """Isolate a random server during a few writes, and then reconnect it."""

@@ -11,7 +11,8 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
+from raftcore.cluster.engine.waits import run_until_won
 from raftcore.errors import ConditionNotReached
 from raftcore.fuzz.liveness.liveness_after_heal import heal_all
 from raftcore.fuzz.runs.fault_mix import FaultMix
@@ -93,7 +94,7 @@ class LostAnswerRun(RandomRun):
     def prepare(self) -> None:
         """Wait for a leader, since a client may give up before the first election ends."""
         with suppress(ConditionNotReached):
-            simulation_of(self.cluster).run_until_won(10 * self.election_wait_ms)
+            run_until_won(simulation_of(self.cluster), 10 * self.election_wait_ms)
         self.cluster.run_for(4 * self.round_ms)
 
     def run(self, stop: Callable[[], object] = never_stop) -> None:

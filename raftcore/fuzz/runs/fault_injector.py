@@ -6,7 +6,8 @@ Random runs and longer sequences of faults are built from these.
 from collections.abc import Sequence
 from random import Random
 
-from raftcore.cluster.api.cluster import Cluster, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.trace.view import idle_clients
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Command, Get, ReadMode, Set

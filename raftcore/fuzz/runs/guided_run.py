@@ -13,7 +13,8 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
+from raftcore.cluster.engine.waits import run_until_won
 from raftcore.errors import ConditionNotReached
 from raftcore.fuzz.application import has_application
 from raftcore.fuzz.liveness.liveness_after_heal import reconnect_all
@@ -106,7 +107,7 @@ class GuidedRun(RandomRun):
 
     def _await_leader(self) -> None:
         with suppress(ConditionNotReached):
-            simulation_of(self.cluster).run_until_won(self.election_wait_ms)
+            run_until_won(simulation_of(self.cluster), self.election_wait_ms)
             self.cluster.run_for(self.random.choice([0, 4]) * self.round_ms)
 
 

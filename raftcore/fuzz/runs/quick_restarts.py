@@ -6,7 +6,8 @@ since the server usually stays down until its promise no longer matters.
 
 from contextlib import suppress
 
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
+from raftcore.cluster.engine.waits import run_until_won
 from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.fuzz.runs.fault_mix import FaultMix
 from raftcore.fuzz.runs.split_brain_nemesis import SplitBrainNemesis
@@ -32,7 +33,7 @@ class QuickRestarts(SplitBrainNemesis):
                 self._restart_after_heartbeat(leader, rival)
             else:
                 self._restart_after_vote(leader, force_timeout=mix.timeouts > 0)
-            simulation_of(cluster).run_until_won(self.election_wait_ms)
+            run_until_won(simulation_of(cluster), self.election_wait_ms)
             if mix.reads and len(cluster.view.leaders) > 1:
                 self.read_from_two_leaders()
 
@@ -53,7 +54,7 @@ class QuickRestarts(SplitBrainNemesis):
         """Let the former leader ask for votes in the term that another has just won (§5.2)."""
         cluster = self.cluster
         cluster.crash(leader)
-        winner = simulation_of(cluster).run_until_won(self.election_wait_ms)
+        winner = run_until_won(simulation_of(cluster), self.election_wait_ms)
         cluster.restart(leader)
         self._restart_with_rival(winner, leader)
         if force_timeout and not cluster.config.leader_guard:

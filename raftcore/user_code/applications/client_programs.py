@@ -8,7 +8,7 @@ from typing import Any
 from raftcore._support.arguments import takes_one_argument
 from raftcore._support.reprs import short_repr
 from raftcore.errors import ConfigError
-from raftcore.user_code.applications.commands import Function, Functions
+from raftcore.user_code.applications.functions import Function, Functions
 
 type AnyPrograms = Function | Functions | None
 """One `async def`, or several, which are assigned to the clients in turn."""

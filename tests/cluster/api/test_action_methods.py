@@ -11,7 +11,6 @@ import pytest
 from helpers.needs import needs_posix
 
 from raftcore import Cluster
-from raftcore.cluster.api.action_methods import ActionMethods
 from raftcore.vocabulary.actions import (
     Action,
     ReleaseMessage,
@@ -45,7 +44,7 @@ def test_help_shows_no_internal_names() -> None:
 
 def test_each_method_is_defined_in_the_source_text() -> None:
     """An editor reads only that."""
-    tree = ast.parse(inspect.getsource(Cluster) + inspect.getsource(ActionMethods))
+    tree = ast.parse("".join(map(inspect.getsource, Cluster.__mro__[:-3])))
     functions = [node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef)]
     assert public_methods(Cluster) <= {
         function.name for function in functions if ast.get_docstring(function)

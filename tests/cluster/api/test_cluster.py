@@ -5,6 +5,7 @@ from helpers.answers import answer_to
 
 from raftcore import PRODUCTION, Cluster, Config, Role, Rules
 from raftcore.cluster.control.scripting import run_until_view
+from raftcore.cluster.engine.waits import run_until_won
 from raftcore.consensus.state import NodeState
 from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.trace.view import ClusterView
@@ -381,7 +382,7 @@ def test_the_elected_server_is_the_leader_on_the_next_line(size: int) -> None:
 
 def test_run_until_elected_passes_over_a_winner_that_nobody_follows() -> None:
     cluster = Cluster(5, seed=4)
-    winner = cluster._simulation.run_until_won()
+    winner = run_until_won(cluster._simulation)
     assert cluster.leader is None
     cluster.isolate(winner)
     assert cluster.run_until_elected() == cluster.leader != winner
@@ -403,7 +404,7 @@ def test_run_until_elected_does_not_return_the_old_leader_if_a_rival_leads_witho
 
 def test_run_until_elected_completes_an_election_that_was_just_won() -> None:
     cluster = Cluster(5, seed=4)
-    winner = cluster._simulation.run_until_won()
+    winner = run_until_won(cluster._simulation)
     assert cluster.run_until_elected() == cluster.leader == winner
     with pytest.raises(ConditionNotReached, match=f"{winner} was the leader already"):
         cluster.run_until_elected(1_000)

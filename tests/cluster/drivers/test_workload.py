@@ -7,7 +7,7 @@ from helpers.answers import answer_to
 
 from raftcore import Cluster, Config, ConfigError, ControlError, ReadMode, Recording
 from raftcore.actions import StartWorkload, Submit
-from raftcore.cluster.api.cluster import begin_fork
+from raftcore.cluster.api.forks import begin_fork
 from raftcore.vocabulary.actions import FAULT_KINDS, client_names
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.events import Acted, Completed, Invoked, Queued

@@ -12,7 +12,7 @@ import pytest
 from helpers.interrupt_at_line import at_line
 
 from raftcore import Cluster, Config, Rules, Scenario, diff
-from raftcore.cluster.api.cluster import begin_fork
+from raftcore.cluster.api.forks import begin_fork
 from raftcore.consensus import election
 from raftcore.consensus.extensions import stickiness, transfer
 from raftcore.consensus.state import NodeState

@@ -22,7 +22,7 @@ from msgspec.structs import asdict
 from raftcore import Cluster, Config, Rules
 from raftcore._support.copying import copy_state
 from raftcore.checks.monitor import Monitor
-from raftcore.cluster.api.cluster import begin_fork
+from raftcore.cluster.api.forks import begin_fork
 from raftcore.cluster.control.scripting import run_until_view
 from raftcore.cluster.engine import cluster_checks, simulation
 from raftcore.cluster.state import savepoints

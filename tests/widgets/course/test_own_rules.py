@@ -17,7 +17,8 @@ from solutions.exercises import solutions
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore._support.lab_files import LABS
 from raftcore.consensus.state import NodeState
-from raftcore.course.classroom.teacher.course_file import Assignment, Course
+from raftcore.course.classroom.common.assignment import Assignment
+from raftcore.course.classroom.teacher.course_file import Course
 from raftcore.course.classroom.teacher.handout import write_handout
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Grade, Report
 from raftcore.course.grading.cluster_runs import run_that_stops

@@ -13,7 +13,7 @@ from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, ConditionNotReached, Rules
 from raftcore.cluster.api.client_api import Client
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.course import CHALLENGES
 from raftcore.errors import RaftLabError
 from raftcore.fuzz import why_not_live, why_not_live_after_heal

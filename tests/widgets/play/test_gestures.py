@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from raftcore import Cluster, Recording, Rules, Scenario
 from raftcore.actions import Crash
 from raftcore.cluster.api.client_api import Client
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.course import CHALLENGES, ChallengeSpec, verify
 from raftcore.formats.scenario import gesture_numbers
 from widgets import Lab

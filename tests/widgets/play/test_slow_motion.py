@@ -16,7 +16,7 @@ from helpers.slow_motion import in_thread, send, watched_lab
 from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, ControlError, RaftLabError, UnknownOutcomeError
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
 from widgets import Lab, StatusLine, Step, Story
 from widgets.jupyter import cell_outputs
 from widgets.play import slow_motion

@@ -17,7 +17,7 @@ from helpers.slow_motion import in_thread, send, watched_lab
 from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, RaftLabError
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
 from widgets import Lab
 from widgets.jupyter.cell_interrupts import watch_interrupts
 from widgets.play import slow_motion

@@ -1,0 +1,1 @@
+"""The lab of a challenge, with its goal and points."""

@@ -1,0 +1,1 @@
+"""The widget that asks for a prediction, and then shows the answer."""

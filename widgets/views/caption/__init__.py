@@ -1,0 +1,1 @@
+"""The caption of a story's current step."""

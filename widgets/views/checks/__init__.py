@@ -1,0 +1,1 @@
+"""The panel of checks and their verdicts."""

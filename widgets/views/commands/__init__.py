@@ -1,0 +1,1 @@
+"""The bar for commands and faults."""

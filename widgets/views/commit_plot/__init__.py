@@ -1,0 +1,1 @@
+"""The plot of commit indexes over time."""

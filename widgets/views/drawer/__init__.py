@@ -1,0 +1,1 @@
+"""The tabs that open the panels."""

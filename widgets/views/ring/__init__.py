@@ -1,0 +1,1 @@
+"""The ring of servers and their messages."""

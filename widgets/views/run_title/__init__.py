@@ -1,0 +1,1 @@
+"""The title above each compared run."""

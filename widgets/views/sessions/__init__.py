@@ -1,0 +1,1 @@
+"""The panel of client sessions and reads."""

@@ -15,14 +15,13 @@ from typing import Any, NamedTuple
 from raftcore._support.console import call_unattended
 from raftcore.arguments.public import public_function
 from raftcore.course import grading, project
+from raftcore.course.classroom.common.work_files import PROJECT_FILE
 from raftcore.course.grading.grade import find_exercise, no_points
 from raftcore.course.grading.report import Grade, Report
 from raftcore.course.project.project_files import read_sources
 from raftcore.course.submissions.definitions import NotFound, find_function
 from raftcore.course.submissions.notebook_grading import executed_cells, grade
 from raftcore.course.submissions.source_text import read_submission
-
-PROJECT_FILE = "raft.py"
 
 
 @public_function

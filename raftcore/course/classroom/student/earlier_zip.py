@@ -12,7 +12,7 @@ from zipfile import BadZipFile, ZipFile
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.printable import printable
 from raftcore.course.classroom.common.archives import has_member
-from raftcore.course.classroom.teacher.loose_files import RECEIPT
+from raftcore.course.classroom.common.work_files import RECEIPT
 from raftcore.course.student_seed import is_same_id
 from raftcore.errors import ControlError
 

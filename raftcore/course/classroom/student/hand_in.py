@@ -15,12 +15,10 @@ from raftcore._support.printable import printable
 from raftcore._support.reprs import short_repr
 from raftcore.arguments.public import public_function
 from raftcore.course.classroom.common.archives import zip_bytes
+from raftcore.course.classroom.common.assignment import Assignment, check_assignment
+from raftcore.course.classroom.common.work_files import FOLDER_NAME, RECEIPT, why_skipped
 from raftcore.course.classroom.student.earlier_zip import back_up, check_nothing_is_better
 from raftcore.course.classroom.student.receipt import Survey
-from raftcore.course.classroom.teacher.course_file import Assignment, check_assignment
-from raftcore.course.classroom.teacher.loose_files import RECEIPT
-from raftcore.course.classroom.teacher.roster_file import FOLDER_NAME
-from raftcore.course.classroom.teacher.uploads import why_skipped
 from raftcore.course.student_seed import is_same_id, student_seed
 from raftcore.errors import ConfigError
 

@@ -12,6 +12,7 @@ from functools import cached_property, partial
 from pathlib import Path
 
 from raftcore._support.reprs import short_repr
+from raftcore.course.classroom.common.assignment import Assignment
 from raftcore.course.classroom.common.homework import grade_challenge, grade_question, run_file
 from raftcore.course.classroom.common.needed_files import (
     ExerciseFiles,
@@ -22,7 +23,6 @@ from raftcore.course.classroom.common.needed_files import (
     possible_rafts,
 )
 from raftcore.course.classroom.student.trial_grading import TrialGrade, trial_grade
-from raftcore.course.classroom.teacher.course_file import Assignment
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import no_points

@@ -14,7 +14,8 @@ from threading import RLock
 from msgspec import Struct
 
 from raftcore._support.file_lock import locked
-from raftcore.cluster.api.cluster import Cluster, new_handle, simulation_of
+from raftcore.cluster.api.cluster import Cluster
+from raftcore.cluster.api.handle import new_handle, simulation_of
 from raftcore.cluster.engine.simulation import Simulation
 from raftcore.course.challenges.attempt import Attempt, Judgement, start_of
 from raftcore.course.challenges.challenge import MAX_POINTS, Start
@@ -207,7 +208,7 @@ class _Watcher:
     def __call__(self, simulation: Simulation) -> None:
         with simulation.lock:
             if self._run is None or simulation_of(self._run) is not simulation:
-                self._run = fixed_run(new_handle(simulation))
+                self._run = fixed_run(new_handle(Cluster, simulation))
                 self._attempt = Attempt(start_of(self._start, self._run.scenario), self._run)
             if self._attempt is None:
                 return

@@ -11,7 +11,7 @@ from copy import deepcopy
 from typing import Any
 
 from raftcore.course import project
-from raftcore.course.classroom.student.autograder_checks import PROJECT_FILE
+from raftcore.course.classroom.common.work_files import PROJECT_FILE
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import no_points

@@ -10,9 +10,6 @@ import re
 import sys
 import tomllib
 import unicodedata
-from collections import Counter
-from collections.abc import Collection, Iterable
-from difflib import get_close_matches
 from functools import cache
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
@@ -25,19 +22,19 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore.arguments.file_sizes import check_file_size
-from raftcore.course.challenges import CHALLENGES
-from raftcore.course.classroom.common.tasks import (
-    ChallengeTask,
-    ExerciseTask,
-    PartTask,
-    QuestionTask,
-    Task,
-    max_points,
+from raftcore.course.classroom.common.assignment import (
+    Assignment,
+    Student,
+    check_assignment,
+    check_known,
+    first_duplicate,
 )
+from raftcore.course.classroom.common.tasks import (
+    Task,
+)
+from raftcore.course.classroom.common.work_files import FOLDER_NAME, FOLDER_NAME_ADVICE
 from raftcore.course.classroom.teacher.project_seed import derived_seed, private_seed
 from raftcore.course.classroom.teacher.roster_file import (
-    FOLDER_NAME,
-    FOLDER_NAME_ADVICE,
     GROUP_COLUMNS,
     NAME_COLUMNS,
     cell_text,
@@ -47,77 +44,9 @@ from raftcore.course.classroom.teacher.roster_file import (
     read_roster,
 )
 from raftcore.course.classroom.teacher.text_file import read_text
-from raftcore.course.grading.exercises import EXERCISES
-from raftcore.course.predictions import QUESTIONS
-from raftcore.course.project import PARTS
-from raftcore.course.project.parts import weights_of
 from raftcore.errors import ConfigError
 
 CURLY_QUOTES = "\u2018\u2019\u201c\u201d\u201e"
-
-MAX_LISTED_CHOICES = 12
-"""An error message lists up to this many valid names. Beyond that, it lists only similar ones."""
-
-
-class Student(Struct, frozen=True, forbid_unknown_fields=True):
-    """A student on the roster.
-
-    id: the id at the learning platform, from which the student's questions are generated.
-    other_ids: ids that Gradescope may use, if the roster is from another platform.
-    excused: the names of the assignments that the student need not do.
-    """
-
-    id: str
-    name: str = ""
-    group: str = ""
-    other_ids: tuple[str, ...] = ()
-    excused: tuple[str, ...] = ()
-
-
-class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
-    """Tasks that are handed in together.
-
-    Attributes:
-        weight: The assignment's share of the final grade. None uses the raw points.
-        groups: Whether each group hands in one submission.
-        points: For each part of the project, the teacher's points for scenarios or safety.
-    """
-
-    name: str
-    weight: Annotated[float, Meta(ge=0, le=1_000_000)] | None = None
-    exercises: tuple[str, ...] = ()
-    project: tuple[str, ...] = ()
-    questions: tuple[str, ...] = ()
-    challenges: tuple[str, ...] = ()
-    groups: bool = False
-    points: dict[str, dict[str, Any]] = {}
-
-    def display_name(self, author: str, students: Iterable[Student]) -> str:
-        """The author's id or group name, followed by the students' names from the roster."""
-        members = (student for student in students if self.author(student) == author)
-        names = "; ".join(student.name for student in members if student.name not in ("", author))
-        return f"{author} ({names})" if names else author
-
-    def author(self, student: Student) -> str:
-        """The author whose work counts for this student: the group's name, or the student's id."""
-        return student.group if self.groups and student.group else student.id
-
-    @property
-    def tasks(self) -> tuple[Task, ...]:
-        return (
-            *map(ExerciseTask, self.exercises),
-            *(PartTask(part, tuple(self.points.get(part, {}).items())) for part in self.project),
-            *map(QuestionTask, self.questions),
-            *map(ChallengeTask, self.challenges),
-        )
-
-    @property
-    def max_points(self) -> int:
-        return sum(map(max_points, self.tasks))
-
-    def weighted(self, points: int) -> float:
-        """Convert raw points in this assignment to points of the final grade."""
-        return points if self.weight is None else round(self.weight * points / self.max_points, 2)
 
 
 class Override(Struct, frozen=True, forbid_unknown_fields=True):
@@ -165,7 +94,7 @@ class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
         """The course with only this assignment, or with all if it is None. Raises ConfigError."""
         if name is None:
             return self
-        _check_known("assignment", [name], [assignment.name for assignment in self.assignments])
+        check_known("assignment", [name], [assignment.name for assignment in self.assignments])
         return replace(
             self,
             assignments=tuple(
@@ -289,7 +218,7 @@ def _check_course(course: Course) -> None:
         if not FOLDER_NAME.fullmatch(name):
             raise ConfigError(f"{name!r} can't be the name of a folder; {FOLDER_NAME_ADVICE}")
     names += map(folder_name, sorted(groups) if has_groups else ())
-    if duplicate := _first_duplicate(name.casefold() for name in names):
+    if duplicate := first_duplicate(name.casefold() for name in names):
         raise ConfigError(
             f"{duplicate!r} occurs twice; each student needs a unique id, and each group and "
             "assignment a unique name"
@@ -304,7 +233,7 @@ def _check_overrides(course: Course) -> None:
         known_names = {
             name for student in course.students for name in (student.id, assignment.author(student))
         }
-        _check_known("student or group", [override.student], sorted(known_names))
+        check_known("student or group", [override.student], sorted(known_names))
         available_points = assignment.weighted(assignment.max_points)
         if override.points > available_points:
             raise ConfigError(
@@ -312,48 +241,8 @@ def _check_overrides(course: Course) -> None:
                 f"which has only {available_points:g}"
             )
     targets = (f"{override.student} in {override.assignment}" for override in course.overrides)
-    if duplicate := _first_duplicate(targets):
+    if duplicate := first_duplicate(targets):
         raise ConfigError(f"there are two overrides for {duplicate}; remove one")
-
-
-def check_assignment(assignment: Assignment) -> None:
-    """Raise ConfigError unless the assignment has tasks, all of which exist and occur once."""
-    if not assignment.tasks:
-        raise ConfigError(
-            f"the assignment {assignment.name!r} is empty; "
-            "give it exercises, project, questions or challenges"
-        )
-    _check_known("exercise", assignment.exercises, EXERCISES)
-    _check_known("part of the project", assignment.project, PARTS)
-    for part, points in assignment.points.items():
-        weights_of(part, points)  # raises ConfigError if the points are not valid
-        if part not in assignment.project:
-            raise ConfigError(
-                f"the assignment {assignment.name!r} has points for {part!r}; "
-                "add that part to its project list, or remove them"
-            )
-    _check_known("question", assignment.questions, QUESTIONS)
-    _check_known("challenge", assignment.challenges, CHALLENGES)
-    if duplicate := _first_duplicate(task.title for task in assignment.tasks):
-        raise ConfigError(f"the assignment {assignment.name!r} has {duplicate!r} twice; remove one")
-
-
-def _check_known(kind: str, names: Iterable[str], known_names: Collection[str]) -> None:
-    for name in names:
-        if name not in known_names:
-            if len(known_names) <= MAX_LISTED_CHOICES:
-                choices = list(known_names)
-                advice = "choose from"
-            else:
-                choices = get_close_matches(name, known_names, cutoff=0)
-                advice = "the most similar are"
-            raise ConfigError(
-                f"there is no {kind} {name!r}; {advice} {', '.join(map(repr, choices))}"
-            )
-
-
-def _first_duplicate(names: Iterable[str]) -> str:
-    return next((name for name, count in Counter(names).items() if count > 1), "")
 
 
 @cache

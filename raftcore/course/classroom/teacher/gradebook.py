@@ -14,6 +14,7 @@ from pathlib import Path
 
 from msgspec import Struct
 
+from raftcore.course.classroom.common.assignment import Assignment, Student
 from raftcore.course.classroom.common.tasks import PartTask, Task, is_teachers, max_points
 from raftcore.course.classroom.teacher.class_grading import (
     GradingJob,
@@ -21,7 +22,7 @@ from raftcore.course.classroom.teacher.class_grading import (
     NotGraded,
     unless_unread,
 )
-from raftcore.course.classroom.teacher.course_file import Assignment, Course, Override, Student
+from raftcore.course.classroom.teacher.course_file import Course, Override
 from raftcore.course.classroom.teacher.csv_table import column_name
 from raftcore.course.classroom.teacher.roster_file import EXCUSED, UPLOAD_COLUMNS, read_roster
 from raftcore.course.classroom.teacher.uploads import Collected

@@ -7,9 +7,10 @@ from typing import Any
 
 from raftcore._support.atomic_files import save_together
 from raftcore._support.lab_files import lab_files, rewrite_links
+from raftcore.course.classroom.common.assignment import Assignment
 from raftcore.course.classroom.common.needed_files import notebook_name
 from raftcore.course.classroom.teacher.assignment_notebooks import new_cell
-from raftcore.course.classroom.teacher.course_file import Assignment, Course
+from raftcore.course.classroom.teacher.course_file import Course
 from raftcore.course.classroom.teacher.lab_archive import how_to_start, lab_archive
 from raftcore.course.classroom.teacher.markdown_text import markdown_text
 from raftcore.course.classroom.teacher.released_files import notebook_bytes, without_outputs

@@ -18,12 +18,10 @@ import msgspec
 from msgspec import Struct
 
 from raftcore.course.classroom.common.archives import has_member
+from raftcore.course.classroom.common.work_files import RECEIPT
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.project.project_files import decode_source, is_raft, is_starter
 from raftcore.errors import UNREADABLE
-
-RECEIPT = "receipt.txt"
-"""The file that marks a ZIP file as made by a notebook's last cell. The grader ignores its text."""
 
 DIFFERS = "it differs from"
 """How the reason begins for code in the ZIP file that a loose file has replaced."""

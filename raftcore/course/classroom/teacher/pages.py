@@ -8,9 +8,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import unquote
 
+from raftcore.course.classroom.common.assignment import Assignment, Student
 from raftcore.course.classroom.common.homework import slug
 from raftcore.course.classroom.common.tasks import Task
-from raftcore.course.classroom.teacher.course_file import Assignment, Student
 from raftcore.course.classroom.teacher.gradebook import NOT_GRADED, Gradebook, number
 from raftcore.course.classroom.teacher.teacher_notes import teacher_notes
 from raftcore.course.submissions.outcome import Outcome

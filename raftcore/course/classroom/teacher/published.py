@@ -10,7 +10,7 @@ from pathlib import Path
 
 from raftcore._support.printable import printable
 from raftcore._support.spreadsheet import ENCODING, escape_formulas
-from raftcore.course.classroom.teacher.course_file import Assignment
+from raftcore.course.classroom.common.assignment import Assignment
 from raftcore.course.classroom.teacher.gradebook import NOT_GRADED, Gradebook
 from raftcore.course.classroom.teacher.results import SEEDS, TOTALS, read_record
 from raftcore.course.classroom.teacher.uploads import CACHE

@@ -12,8 +12,8 @@ from raftcore._support.atomic_files import save_together
 from raftcore._support.printable import printable
 from raftcore._support.spreadsheet import rows_as_csv
 from raftcore.course.classroom.common.archives import zip_bytes
+from raftcore.course.classroom.common.assignment import Assignment, Student
 from raftcore.course.classroom.common.homework import slug
-from raftcore.course.classroom.teacher.course_file import Assignment, Student
 from raftcore.course.classroom.teacher.gradebook import Gradebook
 from raftcore.course.classroom.teacher.pages import (
     FEEDBACK,

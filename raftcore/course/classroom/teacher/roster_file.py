@@ -10,6 +10,7 @@ from typing import TypeAlias
 
 from raftcore._support.reprs import short_repr
 from raftcore.arguments.file_sizes import check_file_size
+from raftcore.course.classroom.common.work_files import FOLDER_NAME, FOLDER_NAME_ADVICE
 from raftcore.course.classroom.teacher.csv_table import DELIMITERS, CsvTable, column_name
 from raftcore.errors import ConfigError
 
@@ -44,10 +45,6 @@ TEST_STUDENT = ("Student, Test", "Test Student")
 EXCUSED = "EX"
 """What a cell of Canvas's gradebook holds if the student is excused from the assignment."""
 
-FOLDER_NAME = re.compile(r"\w([\w .@+'-]{0,98}\w)?")
-"""Matches a valid id or assignment name. Each of these becomes a folder's name."""
-
-FOLDER_NAME_ADVICE = "use up to 100 letters and digits, with spaces or . @ + ' - _ between them"
 
 REFORMATTED_NUMBER = re.compile(r"\d([.,]\d+)?E\+\d+|\d+\.0")
 """Matches what a spreadsheet makes of a numeric id, such as 1.23457E+11 or 1001.0."""

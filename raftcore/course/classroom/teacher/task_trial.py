@@ -11,7 +11,8 @@ from raftcore._support.stopwatch import Stopwatch
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.course.challenges.catalogue import BY_LAB
 from raftcore.course.challenges.challenge import Start
-from raftcore.course.classroom.teacher.course_file import Assignment, Course
+from raftcore.course.classroom.common.assignment import Assignment
+from raftcore.course.classroom.teacher.course_file import Course
 from raftcore.course.grading.exercises import BUILT_IN, EXERCISES
 from raftcore.course.grading.grade import grade_solution
 from raftcore.course.grading.recorded_calls import recorded_calls

@@ -5,10 +5,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from raftcore._support.hidden_files import is_hidden
+from raftcore.course.classroom.common.assignment import Assignment
 from raftcore.course.classroom.common.homework import NO_DIGEST
 from raftcore.course.classroom.common.tasks import ChallengeTask, Task
 from raftcore.course.classroom.teacher.class_grading import NotGraded
-from raftcore.course.classroom.teacher.course_file import Assignment
 from raftcore.course.classroom.teacher.gradebook import NOT_GRADED, Gradebook, has_no_usable_work
 from raftcore.course.classroom.teacher.loose_files import DIFFERS
 from raftcore.course.submissions.outcome import Outcome

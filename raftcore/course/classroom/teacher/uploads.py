@@ -27,7 +27,8 @@ from raftcore.course.classroom.common.archives import (
     has_member,
     only_subfolder,
 )
-from raftcore.course.classroom.teacher.course_file import Assignment, Student
+from raftcore.course.classroom.common.assignment import Assignment, Student
+from raftcore.course.classroom.common.work_files import RECEIPT, why_skipped
 from raftcore.course.classroom.teacher.gradescope import (
     EXPORT,
     METADATA,
@@ -35,7 +36,6 @@ from raftcore.course.classroom.teacher.gradescope import (
     read_submitters,
 )
 from raftcore.course.classroom.teacher.loose_files import (
-    RECEIPT,
     HandIn,
     merge_hand_ins,
     set_aside_copies,
@@ -52,8 +52,6 @@ Files: TypeAlias = dict[str, Path]
 CACHE = ".graded"
 """The name of the grading cache. A folder that contains it holds results, not a submission."""
 
-NOT_BY_STUDENTS = {"site-packages", "raftcore", "widgets", "tests", "__pycache__"}
-"""Folders of installed packages and of this project. Some students submit everything."""
 
 WORK_SUFFIXES = (".ipynb", ".py", ".go", ".json", ".parquet")
 """The file types of students' work. Others, such as a platform's index.html, are not graded."""
@@ -652,17 +650,6 @@ def files_in(folder: Path, skipped: dict[str, str] | None = None, prefix: str = 
         else:
             files[name] = path
     return dict(sorted(files.items(), key=lambda entry: entry[1]))
-
-
-def why_skipped(path: Path) -> str:
-    """Why the grader does not read a student's file or folder; "" if it does."""
-    if path.is_symlink() or not (path.is_dir() or path.is_file()):
-        return "it is a link or a device"  # a link could lead to somebody else's file
-    if is_hidden(Path(path.name)):
-        return "it is hidden"
-    if path.name in NOT_BY_STUDENTS:
-        return "a folder with this name belongs to the lab or to Python"
-    return ""
 
 
 def _as_utf8(name: str) -> str:

@@ -5,7 +5,8 @@ from pathlib import Path
 import pytest
 from helpers.classes import write_files
 
-from raftcore.course.classroom.teacher.course_file import Student, load_course
+from raftcore.course.classroom.common.assignment import Student
+from raftcore.course.classroom.teacher.course_file import load_course
 from raftcore.errors import ConfigError
 
 ONE = '[[assignments]]\nname = "one"\nexercises = ["01"]\n'

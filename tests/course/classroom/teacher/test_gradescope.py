@@ -7,8 +7,9 @@ from helpers.classes import write_files
 from helpers.example_class import RIGHT, zipped
 
 from raftcore.cli.main import main
-from raftcore.course.classroom.teacher.course_file import Assignment, Student, load_course
-from raftcore.course.classroom.teacher.roster_file import FOLDER_NAME
+from raftcore.course.classroom.common.assignment import Assignment, Student
+from raftcore.course.classroom.common.work_files import FOLDER_NAME
+from raftcore.course.classroom.teacher.course_file import load_course
 from raftcore.course.classroom.teacher.uploads import collect, students_in
 
 METADATA = """---

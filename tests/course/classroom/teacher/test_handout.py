@@ -15,7 +15,8 @@ from helpers.paths import ROOT
 
 from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
-from raftcore.course.classroom.teacher.course_file import Assignment, Course
+from raftcore.course.classroom.common.assignment import Assignment
+from raftcore.course.classroom.teacher.course_file import Course
 from raftcore.course.classroom.teacher.handout import homework_cells, write_handout
 from raftcore.course.project import PARTS
 from tools.dist import build

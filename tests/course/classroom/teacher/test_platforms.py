@@ -20,8 +20,8 @@ from solutions.exercises import IMPORTS
 from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
 from raftcore.course import CHALLENGES, EXERCISES, QUESTIONS
+from raftcore.course.classroom.common.assignment import Assignment, Student
 from raftcore.course.classroom.common.homework import slug
-from raftcore.course.classroom.teacher.course_file import Assignment, Student
 from raftcore.course.classroom.teacher.uploads import collect
 from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.saved_answers import save_answer

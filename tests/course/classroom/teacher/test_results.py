@@ -6,6 +6,7 @@ import pytest
 from helpers.classes import QUESTION, read_table, write_files
 from msgspec.structs import replace
 
+from raftcore.course.classroom.common.assignment import Assignment, Student
 from raftcore.course.classroom.common.homework import answer_grade
 from raftcore.course.classroom.common.tasks import ExerciseTask, PartTask, QuestionTask
 from raftcore.course.classroom.teacher.class_grading import (
@@ -14,7 +15,7 @@ from raftcore.course.classroom.teacher.class_grading import (
     NotGraded,
     check_criteria,
 )
-from raftcore.course.classroom.teacher.course_file import Assignment, Course, Student
+from raftcore.course.classroom.teacher.course_file import Course
 from raftcore.course.classroom.teacher.gradebook import Gradebook
 from raftcore.course.classroom.teacher.results import make_cache, write_results
 from raftcore.course.classroom.teacher.teacher_notes import teacher_notes

@@ -16,7 +16,8 @@ from msgspec.structs import replace
 from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
 from raftcore.course import EXERCISES
-from raftcore.course.classroom.teacher.course_file import Assignment, Course, Student
+from raftcore.course.classroom.common.assignment import Assignment, Student
+from raftcore.course.classroom.teacher.course_file import Course
 from raftcore.course.classroom.teacher.gradebook import Gradebook
 from raftcore.course.submissions.exercise_grading import grade_exercise
 

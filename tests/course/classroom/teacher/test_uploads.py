@@ -9,7 +9,8 @@ from helpers.classes import write_files
 from helpers.example_class import zipped
 from helpers.golden import Golden
 
-from raftcore.course.classroom.teacher.course_file import Assignment, Student, load_course
+from raftcore.course.classroom.common.assignment import Assignment, Student
+from raftcore.course.classroom.teacher.course_file import load_course
 from raftcore.course.classroom.teacher.gradebook import Gradebook
 from raftcore.course.classroom.teacher.results import make_cache
 from raftcore.course.classroom.teacher.uploads import Collected, collect, students_in

@@ -14,8 +14,8 @@ from helpers.votes import RIGHT
 
 from raftcore.cli.main import main
 from raftcore.course import EXERCISES, score
+from raftcore.course.classroom.common.assignment import Assignment, Student
 from raftcore.course.classroom.teacher.class_grading import _copy_files as copy_files
-from raftcore.course.classroom.teacher.course_file import Assignment, Student
 from raftcore.course.classroom.teacher.uploads import collect
 from raftcore.course.project.project_files import find_raft
 from raftcore.course.submissions.definitions import find_definition

@@ -12,7 +12,7 @@ from raftcore.checks.linearizability import Verdict
 from raftcore.checks.linearizability.history_checker import BUDGET
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
-from raftcore.cluster.api.cluster import simulation_of
+from raftcore.cluster.api.handle import simulation_of
 from raftcore.vocabulary.messages import RequestVoteReply
 from widgets import Lab
 from widgets.play import run_checker as checking_module

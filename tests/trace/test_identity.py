@@ -27,7 +27,7 @@ def cluster() -> Cluster:
     """A run about which the lab writes many sentences. The user's own texts have no spaces."""
     cluster = Cluster(size=5, snapshot_every=3, commands=[divide], invariants=[has_no_seats])
     cluster.run_until_elected()
-    lagging, damaged, *_ = cluster.followers
+    lagging, damaged, *_ = (name for name, it in cluster.servers.items() if it.role == "follower")
     cluster.crash(lagging)
     for seats in range(12):
         cluster.client().set("seats", seats)

@@ -1,7 +1,7 @@
 """Counts the results of many random runs: failures, exercised properties and situations.
 
 A run "exercises" a property if it gets into a state in which the property could be violated. A
-"situation" is a named occurrence that the lab counts (checks/coverage.py). A "node" is another Raft
+"situation" is a named occurrence that the lab counts (checks/coverage). A "node" is another Raft
 under test, which may report too little for some checks; an opaque node reports the least.
 """
 

@@ -150,3 +150,15 @@ def test_a_wait_says_that_the_end_of_simulated_time_cut_it_short(wait):
 
 def test_the_search_for_a_notable_event_ends_if_nothing_is_left_to_happen():
     assert not Playhead(one_second_old(is_down=True)).next_notable()
+
+
+@pytest.mark.parametrize("start", range(1, 10))
+def test_a_condition_that_holds_exactly_at_the_limit_is_reached(start: int):
+    for length in range(1, 10):
+        cluster = Cluster(size=1)
+        cluster.run_to(start / 10)
+        end_ms = (start + length) / 10
+        cluster.run_until(
+            lambda run=cluster, end_ms=end_ms: run.now_ms >= end_ms, limit_ms=length / 10
+        )
+        assert cluster.now_ms == pytest.approx(end_ms)

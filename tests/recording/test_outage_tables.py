@@ -122,7 +122,7 @@ def test_nothing_is_committed_while_all_disks_are_stuck(sync_ms: float, config: 
     outages = cluster.recording.outages
     assert outage_ms(cluster, began_ms) == cluster.now_ms - began_ms
     assert outages["cause"].tolist()[1].endswith("stuck")
-    assert set(cluster.recording.operations["outcome"]) == {"unknown", "pending"}
+    assert set(cluster.recording.operations["outcome"]) == {"unsent", "pending"}
 
 
 def test_an_idle_cluster_with_stuck_disks_has_an_outage() -> None:

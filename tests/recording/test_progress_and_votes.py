@@ -39,7 +39,7 @@ def test_only_replies_about_votes_have_a_vote(seed: int) -> None:
 
 
 def test_a_server_with_a_longer_log_refuses_its_pre_vote_and_its_vote(tmp_path: Path) -> None:
-    cluster = Cluster(logs={"S1": "1", "S2": "1", "S3": "1 1"}, pre_vote=True)
+    cluster = Cluster(logs={"S1": "1", "S2": "1", "S3": "1 1"}, pre_vote=True, leader_guard=False)
     cluster.set_timers({"S1": 1})
     cluster.run_for(100)
     cluster.recording.save(tmp_path / "run.parquet")

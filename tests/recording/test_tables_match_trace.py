@@ -348,7 +348,7 @@ def test_operations_equal_the_client_events(seed: int) -> None:
                     *(
                         (
                             end.at_ms,
-                            words[end.ok],
+                            "unsent" if (end.ok, end.attempts) == (None, 0) else words[end.ok],
                             read_only_value(end.value),
                             end.attempts,
                             None if end.ok is None else end.at_ms - event.at_ms,

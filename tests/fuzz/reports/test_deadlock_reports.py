@@ -114,8 +114,8 @@ def test_a_counterexample_names_exactly_the_changed_settings(seed: int | None) -
     text = str(Counterexample(0, scenario, violation, 0, Rulebook()))
     assert f"{scenario.size} server" in text
     assert all(log in text for log in scenario.logs.values())
-    has_leases = scenario.config.reads == "lease"
-    for name, default in (asdict(Config()) | {"leader_guard": has_leases}).items():
+    needs_guard = scenario.config.reads == "lease" or scenario.config.pre_vote
+    for name, default in (asdict(Config()) | {"leader_guard": needs_guard}).items():
         assert (f" {name}=" in text) == (getattr(scenario.config, name) != default)
 
 

@@ -55,6 +55,11 @@ def random_names(seed: int) -> list[str]:
     return rng.sample(sorted(CHANGES), rng.randint(1, len(CHANGES)))
 
 
+def changes_of(names) -> dict:
+    """The changes of these settings alone: pre-vote would turn on the leader guard too."""
+    return {"leader_guard": False} | {name: CHANGES[name][0] for name in names}
+
+
 def toolbar_settings(lab: Lab) -> str:
     lab._player.flush()
     (bar,) = (view for view in lab._player.playhead.observers if isinstance(view, PlaybackBar))
@@ -70,7 +75,7 @@ def test_each_setting_is_tried():
 @pytest.mark.parametrize("seed", range(20))
 def test_exactly_the_settings_that_differ_from_the_paper_are_named(seed: int):
     names = random_names(seed)
-    config = (FIGURE_2, Config())[seed % 2].replace(**{name: CHANGES[name][0] for name in names})
+    config = (FIGURE_2, Config())[seed % 2].replace(**changes_of(names))
     settings = unusual_settings(Cluster(config=config).view)
     assert sorted(settings) == sorted(CHANGES[name][1] for name in names)
 
@@ -96,9 +101,10 @@ def test_a_recording_names_its_settings_with_the_extensions_first():
 def test_of_two_runs_the_differences_come_first():
     with Lab(Cluster(pre_vote=True, loss=0.1), playing=False) as lab:
         lab.compare(lab.cluster.fork())
-        assert toolbar_settings(lab) == "pre-vote, loss 0.1"
+        assert toolbar_settings(lab) == "pre-vote, leader guard, loss 0.1"
         lab.compare(Cluster(check_quorum=True, loss=0.1))
-        assert toolbar_settings(lab) == "left: pre-vote; right: check-quorum; both: loss 0.1"
+        expected = "left: pre-vote, leader guard; right: check-quorum; both: loss 0.1"
+        assert toolbar_settings(lab) == expected
 
 
 @pytest.mark.parametrize("name", asdict(Config()))
@@ -126,6 +132,6 @@ def test_another_raft_may_ignore_its_settings_so_only_network_and_disks_are_name
 @pytest.mark.parametrize("seed", range(20))
 def test_a_live_run_has_a_real_network_and_disks_so_only_the_others_are_named(seed: int):
     names = set(random_names(seed)) - NETWORK_AND_DISKS - {"overload_protection"}
-    config = with_real_links(Config(**{name: CHANGES[name][0] for name in names}))
+    config = with_real_links(Config(**changes_of(names)))
     settings = unusual_settings(Cluster(config=config).view, is_live=True)
     assert set(settings) == {CHANGES[name][1] for name in names}

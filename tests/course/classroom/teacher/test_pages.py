@@ -12,7 +12,7 @@ from raftcore.course.classroom.teacher.pages import TEMPLATES
 def test_the_lab_in_a_handout_has_all_templates() -> None:
     _, contents = lab_archive(for_project=True)
     with ZipFile(BytesIO(contents)) as archive:
-        names = {name.partition("/classroom/templates/")[2] for name in archive.namelist()}
+        names = {name.partition("/classroom/teacher/templates/")[2] for name in archive.namelist()}
     assert names - {""} == {template.name for template in TEMPLATES.iterdir()}
 
 

@@ -30,7 +30,9 @@ FIGURE_8 = """
 from raftcore.bugs import PLANTED_BUGS
 from widgets import Lab
 
-lab = Lab(PLANTED_BUGS["1"].reproduce())
+cluster = PLANTED_BUGS["1"].reproduce()
+lab = Lab(cluster)
+lab.shown_ms = cluster.now_ms
 lab
 """
 

@@ -1,15 +1,12 @@
 """Follows a lab's instructions in the Lab that its cell opens, which stops where it really does.
 
-A walk is a test that follows the clicks of a "Do", and asserts the facts that the text promises:
-
-    student = Student(experiment(LAB, 2))
-    student.step_until(lambda: student.leaders)
-    assert student.sentence == Mentions("S1 … term 2")
+A walk is a test that clicks in a lab, and asserts the facts that the text promises. For the clicks
+of a "Do", use `Reader` (instructions.py), which takes them from the notebook.
 
 tests/labs/conftest.py repeats each walk as the slow case `[second_try]`. A walk needs no mark: it
-is enough that the test, or a function or fixture of its file that it uses, names `Student`. In the
-repeat, the code runs twice as the same cell. After each run, every question that it has asked gets
-a wrong answer and "Show it". So if a part's question has a cell of its own, pass that code too.
+is enough that the test, or a function or fixture of its file that it uses, names either class. In
+the repeat, the code runs twice as the same cell. After each run, every question that it has asked
+gets a wrong answer and "Show it". So if a part's question has its own cell, pass that code too.
 
 A docked lab pauses when a later cell shows a question or another lab, but it stays on the screen.
 Where its picture contradicts a later cell or gives an answer away, only the notebook can know:
@@ -90,6 +87,10 @@ class Student:
     def notice(self) -> str:
         """Why the lab has stopped."""
         return self._player.notice
+
+    @property
+    def is_playing(self) -> bool:
+        return self._player.playing
 
     @property
     def leaders(self) -> dict[str, int]:

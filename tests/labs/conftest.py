@@ -9,7 +9,7 @@ from helpers.student import Student
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    if "Student" in names_used_by(metafunc.function, vars(metafunc.module)):
+    if {"Student", "Reader"} & names_used_by(metafunc.function, vars(metafunc.module)):
         tries = [
             pytest.param(False, id="first_try"),
             pytest.param(True, id="second_try", marks=pytest.mark.slow),

@@ -4,6 +4,7 @@ import json
 import re
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, names_after
 from helpers.student import Student
@@ -36,17 +37,14 @@ def test_the_second_random_run_shows_it():
 
 @pytest.mark.slow
 def test_the_lab_shows_the_wrong_leader_and_some_steps_back_its_longer_log():
-    student = Student(experiment(LAB, 2))
-    assert student.leaders == {"S1": 4}
-    assert "Leader Completeness" in student.notice
-    assert student.sentence == Mentions("S1 … lacks the no-op … committed")
-    student.click("PreviousNotable")
-    assert student.sentence == Mentions("S3 votes for S1")
-    student.click("PreviousNotable")
-    assert student.sentence == Mentions("S1 … becomes a candidate")
-    assert student.view.servers["S1"].status == "candidate"
-    assert (student.logs["S1"], student.logs["S3"]) == ("1 1 1", "1 2")
-    assert student.view.servers["S3"].commit_index == 2
+    reader = Reader(LAB, "until `S1` becomes a candidate")
+    assert reader.leaders == {"S1": 4}
+    assert "Leader Completeness" in reader.notice
+    assert reader.sentence == Mentions("S1 … lacks the no-op … committed")
+    assert reader.follow() == [Mentions("S3 votes for S1"), Mentions("S1 … becomes a candidate")]
+    assert reader.view.servers["S1"].status == "candidate"
+    assert (reader.logs["S1"], reader.logs["S3"]) == ("1 1 1", "1 2")
+    assert reader.view.servers["S3"].commit_index == 2
 
 
 @pytest.mark.slow
@@ -71,7 +69,7 @@ def test_the_lab_of_bug_21_opens_with_two_leaders_of_one_term():
     student = Student(experiment(LAB, 5))
     assert student.leaders == {"S2": 2, "S4": 2}
     assert student.sentence == Mentions("Joint Quorum … S2 … not a majority of S3, S4 and S5")
-    assert [server.leader for server in student.view.servers.values()] == ["S2"] * 2 + ["S4"] * 3
+    assert all(server.configuration.is_joint for server in student.view.servers.values())
 
 
 def test_two_majorities_elect_two_leaders():

@@ -7,6 +7,7 @@ from unittest.mock import Mock
 import nbformat
 import pytest
 from helpers.answers import answer_to
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import experiment, names_after
 from helpers.paths import ROOT
@@ -58,13 +59,10 @@ def test_a_command_runs_once_on_each_server_and_again_after_a_restart():
 
 
 def test_steps_show_the_leader_and_then_a_follower_applying_the_command():
-    student = Student(experiment(LAB, 1))
-    assert student.values("visits") == ["1", "1", "1"]
-    student.click("SubmitText", client="C1", text="INCR visits")
-    student.step_until(lambda: "2" in student.values("visits"))
-    assert student.sentence == Mentions("S1 commits … applies")
-    student.step_until(lambda: student.values("visits").count("2") > 1)
-    assert student.sentence == Mentions("learns from S1 … applies")
+    reader = Reader(LAB, "`INCR visits`")
+    assert reader.values("visits") == ["1", "1", "1"]
+    assert " ".join(reader.follow()) == Mentions("S1 commits … applies … learns from S1 … applies")
+    assert reader.values("visits") == ["2", "2", "2"]
 
 
 def test_get_and_set_lose_money_although_raft_is_correct():

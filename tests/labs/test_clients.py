@@ -1,11 +1,13 @@
 """What lab 09 says about its runs."""
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, names_after
 from helpers.student import Student
 
 from raftcore import PRODUCTION, Cluster, ConfigError
+from raftcore._support.lab_files import LABS
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check, history
 from raftcore.cluster.api.handle import simulation_of
@@ -41,23 +43,20 @@ def test_two_reads_during_a_write_may_differ():
 
 
 def test_the_old_leader_answers_only_after_the_heal():
-    student = Student(experiment(LAB, 2))
-    assert student.leaders == {"S2": 1, "S3": 2}
-    assert student.values("x") == ["2", "0", "2", "2", "2"]
-    student.click("SubmitText", client="C1", text="GET x", through="S2")
-    student.click("NextNotable")
-    assert student.sentence == Mentions("Before S2 answers C1 … a majority must confirm")
-    student.click("NextNotable")
-    assert student.sentence == Mentions("C1 … no answer from S2 … S1")
-    assert list(student.view.pending) == ["C1"]
-    student.click("Heal")
-    sentences = student.step_until(lambda: not student.view.pending)
+    reader = Reader(LAB, "let `C1` read from `S2`")
+    assert reader.leaders == {"S2": 1, "S3": 2}
+    assert reader.values("x") == ["2", "0", "2", "2", "2"]
+    assert reader.follow("another server") == [
+        Mentions("Before S2 answers C1 … a majority must confirm"),
+        Mentions("C1 … no answer from S2 … S1"),
+    ]
+    sentences = reader.follow()
     assert Mentions("S2 … steps down") in sentences
     assert Mentions("S3 answers C1 … majority") in sentences
-    assert student.sentence == Mentions("C1 is told … x is 2")
-    assert student.view.routes["C1"].silent == ("S1",), "S2 has replied, with a refusal"
-    assert student.leaders == {"S3": 2}
-    assert latest_answer(student) == ("C1", "2")
+    assert reader.sentence == Mentions("C1 is told … x is 2")
+    assert reader.view.routes["C1"].silent == ("S1",), "S2 has replied, with a refusal"
+    assert reader.leaders == {"S3": 2}
+    assert latest_answer(reader) == ("C1", "2")
 
 
 def test_only_a_stale_read_is_answered_by_the_old_leader(capsys):
@@ -71,19 +70,18 @@ def test_only_a_stale_read_is_answered_by_the_old_leader(capsys):
 
 
 def test_a_lease_outlasts_its_leadership_if_the_clock_is_slow():
-    student = Student(experiment(LAB, 4))
-    assert list(student.view.pending) == ["C1"]
-    assert student.view.at_ms - student.view.cut_ms["S1", "S2"] == pytest.approx(400, abs=20)
-    assert student.view.servers["S1"].clock_rate == student.view.config.max_clock_drift == 0.1
-    student.click("NextNotable")
-    assert student.sentence == Mentions("S1 answers C1 … lease … its own clock")
-    student.step_until(lambda: not student.view.pending)
-    assert student.sentence == Mentions("Linearizable is violated … C1 GET x -> 1 … stale")
-    student.play_for(500)
-    assert not student.violated  # Raft has broken no promise
-    assert latest_answer(student) == ("C1", "1")
-    assert student.leaders == {"S1": 1, "S3": 2}
-    assert student.values("x") == ["1", "2", "2"]
+    reader = Reader(LAB, "read why `S1` answers")
+    assert list(reader.view.pending) == ["C1"]
+    assert reader.view.at_ms - reader.view.cut_ms["S1", "S2"] == pytest.approx(400, abs=20)
+    assert reader.view.servers["S1"].clock_rate == reader.view.config.max_clock_drift == 0.1
+    first, *_, last = reader.follow()
+    assert first == Mentions("S1 answers C1 … lease … its own clock")
+    assert last == Mentions("Linearizable is violated … C1 GET x -> 1 … stale")
+    assert latest_answer(reader) == ("C1", "1")
+    assert reader.leaders == {"S1": 1, "S3": 2}
+    assert reader.values("x") == ["1", "2", "2"]
+    reader.play_for(500)
+    assert not reader.violated  # Raft has broken no promise
 
 
 def answers_for_a_lease_of(lease_ms: float) -> list[str]:
@@ -142,13 +140,16 @@ def test_without_sessions_a_repeated_write_undoes_a_later_one():
 
 
 def test_the_compared_runs_show_different_stores_after_the_retry():
-    student = Student(experiment(LAB, 6))
-    student.step_until(lambda: "repeat" in student.sentence)
-    assert student.sentence == Mentions("S1 … skips … repeat … C1")
-    student.play_for(200)
-    assert student.values("x") == ["2", "2", "2"]
-    student.click("SelectRun", run=2)
-    assert student.values("x") == ["1", "1", "1"]
+    reader = Reader(LAB, "the lab shows two runs")
+    reader.follow()
+    assert reader.values("x") == ["2", "2", "2"]
+    reader.click("SelectRun", run=2)
+    assert reader.values("x") == ["1", "1", "1"]
+
+
+def test_the_text_does_not_assign_the_sentences_to_one_run():
+    """› stops for both runs, and tells the events of each."""
+    assert "sentences describe" not in (LABS / LAB).read_text(encoding="utf-8")
 
 
 def test_an_answer_from_the_store_contradicts_the_others():

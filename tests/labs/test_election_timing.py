@@ -4,6 +4,7 @@ import statistics
 from typing import Any
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import experiment, names_after, names_after_analysis
 from helpers.student import Student
@@ -26,12 +27,10 @@ def test_equal_timeouts_elect_nobody():
 
 @pytest.mark.parametrize("server", ["S1", "S2", "S3", "S4", "S5"])
 def test_whoever_is_timed_out_before_play_wins(server: str):
-    student = Student(experiment(LAB, 1))
-    student.click("TimeOut", server=server)
-    student.play_until(lambda: student.leaders)
-    assert student.sentence == Mentions(f"{server} leads term 1")
-    student.play_for(500)
-    assert student.leaders == {server: 1}
+    reader = Reader(LAB, "elect a leader yourself", slice_ms=20, choice=server)
+    reader.follow("the terms")
+    assert reader.leaders == {}
+    assert reader.follow() == [Mentions(f"{server} leads term 1")]
 
 
 def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):

@@ -1,9 +1,10 @@
 """What lab 01 says about its clusters."""
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment
-from helpers.student import Student, on_any_machine
+from helpers.student import on_any_machine
 
 from raftcore import FIGURE_2, Cluster
 from raftcore.course.challenges import CHALLENGES
@@ -99,53 +100,47 @@ def test_clusters_with_equal_timeouts_elect_nobody(capsys):
 
 
 def test_the_steps_show_the_first_candidate_and_its_three_votes():
-    student = Student(experiment(LAB, 1))
-    sentences = student.step_until(lambda: student.leaders)
+    reader = Reader(LAB, "until one has an **L**")
+    sentences = reader.follow("How many votes")
     assert sentences[0] == Mentions("S2 … timer runs out … candidate in term 1")
     assert sentences[-1] == Mentions("S2 leads term 1 … 3 of 5")
-    student.play_for(600)
-    assert student.leaders == {"S2": 1}
+    reader.follow()
+    assert reader.leaders == {"S2": 1}
 
 
 def test_the_last_two_servers_try_in_vain_until_a_third_returns():
-    student = Student(experiment(LAB, 4))
-    student.play_until(lambda: student.leaders)
-    assert student.sentence == Mentions("S5 leads term 2 … S1, S4 and S5 … 3 of 5")
-    student.click("Crash", server="S5")
-    student.play_for(900)
-    assert not student.leaders
-    assert student.view.servers["S4"].current_term > 3
-    student.click("Restart", server="S2")
-    student.play_until(lambda: student.leaders)
-    assert student.sentence == Mentions("leads term … 3 of 5")
+    reader = Reader(LAB, "crash it, too")
+    assert reader.follow() == [Mentions("S5 leads term 2 … S1, S4 and S5 … 3 of 5")]
+    reader.play_for(900)
+    assert not reader.leaders
+    assert reader.view.servers["S4"].current_term > 3
+    reader.click("Restart", server="S2")
+    reader.play_until(lambda: reader.leaders)
+    assert reader.sentence == Mentions("leads term … 3 of 5")
 
 
 def test_the_steps_show_that_a_timer_ends_the_split_vote():
-    student = Student(experiment(LAB, 5))
-    sentences = student.step_until(lambda: student.leaders)
+    sentences = Reader(LAB, "when none of them has won").follow()
     assert Mentions("S4 … timer runs out … term 2") in sentences
     assert sentences[-1] == Mentions("S4 leads term 2")
 
 
 def test_the_steps_show_the_deciding_votes_and_a_candidate_that_refuses_another():
-    student = Student(experiment(LAB, 2))
-    sentences = student.step_until(lambda: student.leaders)
+    sentences = Reader(LAB, "Whose votes decide").follow()
     assert sentences[:2] == [Mentions("S1 votes for S4"), Mentions("S3 votes for S4")]
     assert Mentions("S5 refuses … S4 … itself") in sentences
     assert sentences[-1] == Mentions("S4 leads term 1 … S1, S3 and S4")
-    assert student.leaders == {"S4": 1}
 
 
 def test_the_steps_show_how_an_old_leader_is_refused_and_steps_down():
-    student = Student(experiment(LAB, 7))
-    student.click("Heal")
-    assert student.leaders == {"S2": 1, "S5": 2}
-    sentences = student.step_until(lambda: len(student.leaders) == 1)
+    reader = Reader(LAB, "until only one server has an **L**")
+    assert reader.leaders == {"S2": 1, "S5": 2}
+    sentences = reader.follow()
     assert sentences[0] == Mentions("S4 refuses S2 … term 1 … term 2")
-    refusers = {name for name, server in student.view.servers.items() if server.refusal}
+    refusers = {name for name, server in reader.view.servers.items() if server.refusal}
     assert refusers == {"S1", "S3", "S4", "S5"}
     assert sentences[-1] == Mentions("S2 … term 2 … steps down")
-    assert student.leaders == {"S5": 2}
+    assert reader.leaders == {"S5": 2}
 
 
 def test_the_first_two_challenges_use_no_extension():
@@ -155,15 +150,11 @@ def test_the_first_two_challenges_use_no_extension():
 
 
 @on_any_machine
-def test_with_half_of_the_votes_the_lab_stops_with_two_leaders(slice_ms: float):
-    student = Student(experiment(LAB, 8), slice_ms)
-    student.play_to_stop_with(lambda: len(student.leaders) == 2)
-    assert student.leaders == {"S1": 1, "S2": 1}
-    assert student.sentence == Mentions("Election Safety … S1 and S2 … term 1")
-    assert "Elected by Majority" in student.violated
-
-
-def test_the_repaired_rule_elects_one_leader_without_a_stop():
-    student = Student(experiment(LAB, 8).replace(">=", ">"))
-    student.play_for(600)
-    assert len(student.leaders) == 1
+def test_half_of_the_votes_elect_two_leaders_and_the_repaired_rule_one(slice_ms: float):
+    reader = Reader(LAB, "repair the rule", slice_ms)
+    first, *_, last = reader.follow("two leaders")
+    assert reader.leaders == {"S1": 1, "S2": 1}
+    assert first == Mentions("Elected by Majority")
+    assert last == Mentions("Election Safety … S1 and S2 … term 1")
+    reader.follow()
+    assert (len(reader.leaders), reader.violated) == (1, set())

@@ -4,9 +4,9 @@ import re
 from html import unescape
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import code_cells, names_after
-from helpers.student import Student
 
 from raftcore import AppendEntries, Cluster
 from raftcore.checks import Fate, can_win, entry_fate
@@ -14,7 +14,8 @@ from raftcore.course import can_arise
 from raftcore.told_runs.chapter import LINE_WIDTH
 from raftcore.vocabulary.events import EntriesAppended, MessageSent
 
-ARISE, STORY, WINNERS, SAFE, REPAIR, *CHANGES, NEW_PROBLEM = code_cells("17_exam_problems.ipynb")
+LAB = "17_exam_problems.ipynb"
+ARISE, STORY, WINNERS, SAFE, REPAIR, *CHANGES, NEW_PROBLEM = code_cells(LAB)
 
 
 def terms(cluster: Cluster, name: str) -> list[int]:
@@ -56,40 +57,30 @@ def test_s3_gets_the_entry_of_term_2_in_term_4():
 
 
 def test_the_story_opens_after_s5_has_won_and_steps_to_the_late_copy():
-    student = Student(STORY)
-    assert student.sentence == Mentions("S5 leads term 3")
-    assert [name for name, log in student.logs.items() if log == "1 2"] == ["S1"]
-    student.step_until(lambda: student.leaders == {"S1": 4})
-    student.step_until(lambda: student.logs["S3"] == "1 2")
-    assert student.sentence == Mentions("S3 appends entry 2 … S1")
-    assert student.view.servers["S3"].current_term == 4
+    reader = Reader(LAB, "until `S3` appends it")
+    assert reader.sentence == Mentions("S5 leads term 3")
+    assert [name for name, log in reader.logs.items() if log == "1 2"] == ["S1"]
+    assert reader.follow()[-1] == Mentions("S3 appends entry 2 … S1")
+    assert (reader.leaders, reader.view.servers["S3"].current_term) == ({"S1": 4}, 4)
 
 
 def test_no_lab_shows_the_fates_of_part_4_during_part_3():
     assert "lab" not in names_after(WINNERS)
 
 
-def test_steps_show_s1_deleting_entry_3_and_the_new_entry_ends_up_safe():
-    student = Student(SAFE)
-    student.click("TimeOut", server="S4")
-    student.step_until(lambda: student.leaders)
-    assert student.sentence == Mentions("S4 leads")
-    student.step_until(lambda: student.logs["S1"] != "1 1 2 2 2")
-    assert student.sentence == Mentions("S1 deletes entries 3–5 … S4")
-    student.play_for(100)
-    assert entry_fate(student.view, "S1", 3) is Fate.SAFE
+def test_steps_show_s4_overwriting_entry_3_and_the_new_entry_ends_up_safe():
+    reader = Reader(LAB, "prove it")
+    assert " ".join(reader.follow()) == Mentions("S4 leads … S1 deletes entries 3–5 … S4")
+    assert set(reader.logs.values()) == {"1 1 3"}
+    reader.play_for(100)
+    assert entry_fate(reader.view, "S1", 3) is Fate.SAFE
 
 
-def test_steps_show_all_requests_of_the_repair_in_flight():
-    student = Student(REPAIR)
-    seen = set()
-    while student.logs["S2"] != student.logs["S1"]:
-        student.click("NextNotable")
-        messages = [it.message for it in student.view.messages.values() if it.target == "S2"]
-        requests = [it for it in messages if isinstance(it, AppendEntries)]
-        seen |= {(it.prev_log_index, it.prev_log_term) for it in requests}
-    assert seen == {(4, 4), (3, 4), (2, 1)}
-    assert student.sentence == Mentions("S2 deletes entries 3–5 … S1")
+def test_steps_show_all_requests_of_the_repair():
+    assert " ".join(Reader(LAB, "**Messages**").follow()) == Mentions(
+        "S2 refuses … index 4 … prevLogIndex 3 … S2 refuses … index 3 … prevLogIndex 2 … "
+        "S2 deletes entries 3–5 … S1"
+    )
 
 
 def test_s4_can_win_and_overwrites_an_entry_that_a_majority_has():

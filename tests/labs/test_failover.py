@@ -3,9 +3,10 @@
 from itertools import pairwise
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, run_cell
-from helpers.student import Student, on_any_machine
+from helpers.student import on_any_machine
 
 from raftcore import Cluster
 from raftcore.vocabulary.events import Completed, Event, MessageDropped, MessageSent, RoleChanged
@@ -54,12 +55,11 @@ def test_a_follower_tells_the_client_who_leads():
 
 
 def test_the_steps_tell_how_the_client_finds_the_new_leader():
-    student = Student(experiment(LAB, 1))
-    sentences = student.step_until(lambda: not student.view.pending)
+    sentences = Reader(LAB, "How did it find the new one?").follow()
     assert " ".join(sentences) == Mentions(
         "S3 … leads term 2 … C1 … no answer from S1 … S5 … tells C1 to ask S3 … answers C1"
     )
-    assert student.sentence == Mentions("C1 … SET x 2")
+    assert sentences[-1] == Mentions("C1 … SET x 2")
 
 
 def test_the_client_notices_two_of_five_restarts(capsys):
@@ -100,26 +100,19 @@ def test_a_command_takes_60_ms_and_a_transfer_half_as_long_as_a_crash(capsys):
 
 
 @on_any_machine
-def test_without_sessions_the_lab_stops_when_the_leader_has_appended_twice(slice_ms: float):
-    student = Student(experiment(LAB, 4), slice_ms)
-    assert student.values("x") == ["ab", None, "ab", "ab", "ab"]
-    student.play_to_stop()
-    assert student.leaders == {"S4": 2}
-    assert student.values("x") == ["ab", None, "ab", "abb", "ab"]
-    assert student.sentence == Mentions("APPEND x b … twice")
+def test_a_repeated_command_is_carried_out_twice_only_without_sessions(slice_ms: float):
+    reader = Reader(LAB, "The lab stops by itself", slice_ms)
+    assert reader.values("x") == ["ab", None, "ab", "ab", "ab"]
+    assert reader.follow("by itself") == [Mentions("Client Integrity … APPEND x b … twice")]
+    assert reader.leaders == {"S4": 2}
+    assert reader.values("x") == ["ab", None, "ab", "abb", "ab"]
 
-
-def test_with_sessions_the_second_copy_changes_neither_the_latest_command_nor_the_store():
-    student = Student(experiment(LAB, 4).replace("sessions=False", "sessions=True"))
-    student.step_until(lambda: student.leaders)
-    [leader] = student.leaders
-    assert student.view.pending
-    [before] = student.view.servers[leader].sessions.values()
-    sentences = student.step_until(lambda: not student.view.pending)
+    sentences = reader.follow()
     assert " ".join(sentences) == Mentions("appends … APPEND x b … entry 6 … commits … skips")
-    [after] = student.view.servers[leader].sessions.values()
-    assert before.sequence_num == after.sequence_num == 2
-    assert student.values("x") == ["ab", None, "ab", "ab", "ab"]
+    [leader] = reader.leaders
+    [session] = reader.view.servers[leader].sessions.values()
+    assert session.sequence_num == 2
+    assert reader.values("x") == ["ab", None, "ab", "ab", "ab"]
 
 
 def test_a_restarted_server_has_its_log_and_an_empty_store():
@@ -140,13 +133,11 @@ def test_a_restarted_server_has_its_log_and_an_empty_store():
 
 
 def test_the_steps_tell_how_a_restarted_server_catches_up():
-    student = Student(experiment(LAB, 5))
-    student.click("Restart", server="S5")
-    assert (student.logs["S5"], student.values("x")[4]) == ("1 1", None)
-    sentences = student.step_until(lambda: student.view.servers["S5"].commit_index)
-    assert " ".join(sentences) == Mentions("S5 refuses … lacks … S5 … 3–5 … committed")
-    student.play_for(10)
-    assert student.values("x") == ["4"] * 5
+    reader = Reader(LAB, "until its log is complete")
+    reader.follow("**Restart**")
+    assert (reader.logs["S5"], reader.values("x")[4]) == ("1 1", None)
+    assert " ".join(reader.follow()) == Mentions("S5 refuses … lacks … S5 … 3–5 … committed")
+    assert reader.values("x") == ["4"] * 5
 
 
 def test_a_restarted_follower_learns_the_commit_index_from_the_message_that_it_accepts():
@@ -179,10 +170,9 @@ def test_without_heartbeats_leaders_come_and_go_but_nothing_is_violated(capsys):
 
 
 def test_without_heartbeats_the_steps_replace_a_healthy_leader():
-    student = Student(experiment(LAB, 6))
-    assert not student.leaders
-    student.step_until(lambda: student.leaders)
-    [leader] = student.leaders
-    student.step_until(lambda: leader not in student.leaders)
-    assert student.sentence == Mentions(f"{leader} … term … steps down")
-    assert all(server.alive for server in student.view.servers.values())
+    reader = Reader(LAB, "Did it crash?")
+    assert not reader.leaders
+    reader.follow("there is a leader")
+    [leader] = reader.leaders
+    assert reader.follow()[-1] == Mentions(f"{leader} … term … steps down")
+    assert all(server.alive for server in reader.view.servers.values())

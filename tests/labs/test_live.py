@@ -5,7 +5,6 @@ import asyncio
 import os
 import re
 from collections.abc import Iterator
-from itertools import permutations
 from typing import Any
 
 import pytest
@@ -110,8 +109,8 @@ def test_slow_links_leave_no_leader_until_they_are_healed(seed):
     cluster = Cluster(3, seed, PRODUCTION.replace(delay_ms=(0.1, 1)))
     cluster.client("C1").set("x", 2)
     cluster.run_for(37 * seed)
-    for source, target in permutations(cluster.server_ids, 2):
-        cluster.set_link(source, target, delay_ms=(200, 200))
+    for server in cluster.server_ids:
+        cluster.set_link(server, delay_ms=200)
     leaders = []
     for _ in range(10):
         cluster.run_for(300)

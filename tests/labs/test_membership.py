@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.drawn_views import draw_ring
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment
 from helpers.student import Student
@@ -24,20 +25,18 @@ def places_in_logs(view: ClusterView) -> dict[str, str]:
 
 
 def test_a_new_server_stays_a_learner_until_the_student_goes_on():
-    student = Student(experiment(LAB, 1))
-    assert student.values("x") == ["1", "1", "1"]
-    student.click("AddServer", voter=True)
-    assert not student._player.playing
-    assert student.sentence == Mentions("S4 is a learner")
-    assert student.logs["S4"] == ""
-    student.step_until(lambda: student.logs["S4"])
-    assert student.view.configuration.learners == ("S4",)
-    assert student.logs["S4"] == student.logs["S1"]
-    student.click("NextNotable")
-    assert student.view.configuration.voters == ("S1", "S2", "S3", "S4")
-    assert student.values("x") == ["1", "1", "1", "1"]
-    student.click("NextNotable")
-    assert student.sentence == Mentions("complete … S1, S2, S3 and S4")
+    reader = Reader(LAB, "**Add server**")
+    assert reader.values("x") == ["1", "1", "1"]
+    reader.follow("**Add server**")
+    assert not reader.is_playing
+    assert reader.sentence == Mentions("S4 is a learner")
+    assert reader.logs["S4"] == ""
+    assert reader.follow("is complete")[-3:] == [
+        Mentions("For S4 … S4 is a learner"),
+        Mentions("voters are now S1, S2, S3 and S4"),
+        Mentions("complete … S1, S2, S3 and S4"),
+    ]
+    assert reader.values("x") == ["1", "1", "1", "1"]
 
 
 def test_four_servers_survive_one_crash():
@@ -62,13 +61,10 @@ def test_the_rows_below_the_ring_show_all_old_servers_and_one_new_one():
 
 
 def test_the_steps_stop_where_one_link_has_completed_the_change():
-    student = Student(experiment(LAB, 2))
-    student.click("SetLink", source="S1", target="S4", up=True)
-    student.click("SetLink", source="S4", target="S1", up=True)
-    student.step_until(lambda: "complete" in student.sentence)
-    assert student.sentence == Mentions("S3, S4 and S5")
-    student.step_until(lambda: not student.leaders)
-    assert student.sentence == Mentions("S1 … no longer a voter … steps down")
+    assert Reader(LAB, "*few* links", choice="S1 S4").follow()[-2:] == [
+        Mentions("complete … S3, S4 and S5"),
+        Mentions("S1 … no longer a voter … steps down"),
+    ]
 
 
 @pytest.mark.parametrize("waited_ms", [0, 2_000])
@@ -89,23 +85,17 @@ def test_one_link_completes_the_joint_change(waited_ms: int):
 
 @pytest.mark.parametrize("side", ["S1 S2", "S1 S3", "S2 S3", "S1 S2 S3", "S1 S2 S4", "S1 S2 S5"])
 def test_either_majority_shows_two_leaders_of_one_term(side: str):
-    student = Student(experiment(LAB, 3))
-    assert all(server.configuration.is_joint for server in student.view.servers.values())
-    old_majority = set(side.split())
-    others = student.view.servers.keys() - old_majority
-    student.click("Partition", groups=[sorted(old_majority), sorted(others)])
-    student.play_to_stop()
-    [first] = student.leaders
-    assert student.sentence == Mentions(f"Joint Quorum … {first} became leader")
-    committed = student.view.servers[first].commit_index
-    student.play_to_stop()
-    assert student.view.servers[first].commit_index > committed
-    student.play_to_stop()
-    assert student.sentence == Mentions("Election Safety … both became leader")
-    assert sorted(leader in old_majority for leader in student.leaders) == [False, True]
-    assert len(set(student.leaders.values())) == 1
-    assert not any(server["lacks_majority"] for server in draw_ring(student.view)["servers"])
-    assert places_in_logs(student.view) == places_in_ring(student.view)
+    reader = Reader(LAB, "**Split**", choice=side)
+    assert all(server.configuration.is_joint for server in reader.view.servers.values())
+    assert reader.follow() == [
+        Mentions("Joint Quorum … became leader"),
+        Mentions("Committed Is Durable"),
+        Mentions("Election Safety … both became leader"),
+    ]
+    assert sorted(leader in side for leader in reader.leaders) == [False, True]
+    assert len(set(reader.leaders.values())) == 1
+    assert not any(server["lacks_majority"] for server in draw_ring(reader.view)["servers"])
+    assert places_in_logs(reader.view) == places_in_ring(reader.view)
 
 
 def test_the_ring_and_the_logs_agree_about_a_removed_candidate():
@@ -120,24 +110,18 @@ def test_the_ring_and_the_logs_agree_about_a_removed_candidate():
     assert places_in_ring(cluster.view)["S3"] == "outsider"
 
 
-def test_a_removed_server_deposes_the_leader_again_and_again():
-    student = Student(experiment(LAB, 4))
-    [leader] = student.leaders
-    assert student.sentence == "All links work again."
-    sentences = student.step_until(lambda: not student.leaders)
+def test_a_removed_server_deposes_the_leader_again_and_again_unless_it_asks_first():
+    reader = Reader(LAB, "Set `safe = True`")
+    [leader] = reader.leaders
+    sentences = reader.follow("its **L**")
     assert sentences[0] == Mentions("S3 … candidate")
-    assert student.sentence == Mentions(f"{leader} … S3 … term 2 … steps down")
-    student.play_for(1_000)
-    assert student.view.servers[leader].current_term > 4
-    assert "S3" not in student.leaders
+    assert sentences[-1] == Mentions(f"{leader} … S3 … term 2 … steps down")
+    reader.follow("the terms")
+    assert reader.view.servers[leader].current_term > 4
+    assert "S3" not in reader.leaders
 
-
-def test_pre_vote_and_stickiness_keep_the_leader():
-    student = Student(experiment(LAB, 4).replace("safe = False", "safe = True"))
-    leaders = student.leaders
-    assert leaders
-    student.play_for(1_000)
-    assert student.leaders == leaders
+    assert reader.follow() == [Mentions("refuses to pre-vote for S3")]
+    assert list(reader.leaders.values()) == [1]
 
 
 def test_a_removed_leader_completes_the_change():

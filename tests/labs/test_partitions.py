@@ -3,9 +3,10 @@
 from itertools import combinations
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, run_cell
-from helpers.student import Student, on_any_machine
+from helpers.student import on_any_machine
 
 from raftcore import PRODUCTION, Cluster, Role
 from raftcore.cluster.control.scripting import run_until_view
@@ -29,29 +30,25 @@ def stores(cluster: Cluster) -> list[str | None]:
 
 
 def test_the_minority_leader_answers_nobody_and_its_client_succeeds_later():
-    student = Student(experiment(LAB, 1))
-    assert set(student.leaders) == {"S2", "S5"}
-    sentences = student.step_until(lambda: "C2" not in student.view.pending)
-    assert Mentions("majority … S5 commits … C2") in sentences
-    assert set(student.view.pending) == {"C1"}
-    assert student.values("x")[:2] == [None, None]
-    student.click("Heal")
-    sentences = student.step_until(lambda: student.logs["S2"] != "1 1")
+    reader = Reader(LAB, "Which leader has committed")
+    assert set(reader.leaders) == {"S2", "S5"}
+    assert Mentions("majority … S5 commits … C2") in reader.follow("its *ok*")
+    assert set(reader.view.pending) == {"C1"}
+    assert reader.values("x")[:2] == [None, None]
+    sentences = reader.follow("deletes an entry")
     assert Mentions("S2 … term 2 … steps down") in sentences
-    assert student.sentence == Mentions("S2 … entry 2 … S5")
-    student.play_until(lambda: not student.view.pending)
-    student.play_for(100)
-    assert student.values("x") == ["1"] * 5
+    assert sentences[-1] == Mentions("S2 … entry 2 … S5")
+    reader.follow()
+    reader.play_for(100)  # The lab is still playing.
+    assert reader.values("x") == ["1"] * 5
 
 
 def test_a_repaired_link_gives_the_client_its_answer_in_its_only_session():
-    student = Student(experiment(LAB, 2))
-    assert student.leaders == {"S2": 1}
-    for source, target in (("S2", "S5"), ("S5", "S2")):
-        student.click("SetLink", source=source, target=target, up=True)
-    student.play_until(lambda: not student.view.pending)
-    assert student.sentence == Mentions("majority … S2 commits … answers C1")
-    assert len(student.view.servers["S2"].sessions) == 1
+    reader = Reader(LAB, "repair as few links", choice="S2 S5")
+    assert reader.leaders == {"S2": 1}
+    reader.follow("**Play**")
+    assert [answer.ok for answer in reader.view.completed] == [True, True]
+    assert len(reader.view.servers["S2"].sessions) == 1
 
 
 def test_any_link_between_the_islands_is_enough():
@@ -96,23 +93,32 @@ def test_a_leader_that_hears_nobody_blocks_figure_2_but_not_check_quorum():
     assert not cluster.view.pending
 
 
+def test_the_blockade_lasts_while_the_lab_plays():
+    reader = Reader(LAB, "wait a few seconds", slice_ms=20)
+    assert reader.follow() == [Mentions("S2 leads term 1 … can't commit")]
+    assert list(reader.view.pending) == ["C1"]
+
+
 def test_the_steps_tell_why_check_quorum_ends_the_blockade():
-    student = Student(experiment(LAB, 4))
-    sentences = student.step_until(lambda: set(student.leaders) - {"S2"})
+    sentences = Reader(LAB, "until there is a new leader").follow()
     assert Mentions("No majority … S2 … election timeout … steps down") in sentences
-    assert student.sentence == Mentions("leads term 2")
+    assert sentences[-1] == Mentions("leads term 2")
 
 
 def test_the_steps_tell_how_a_broken_link_deposes_two_leaders():
-    student = Student(experiment(LAB, 5))
-    sentences = student.step_until(lambda: not student.leaders)
-    sentences += student.step_until(lambda: 4 in student.leaders.values())
-    assert " ".join(sentences) == Mentions(
+    reader = Reader(LAB, "until a server leads term 4")
+    assert " ".join(reader.follow()) == Mentions(
         "S1 … leads term 2 … S2 learns from S3 … steps down … S3 refuses to vote for S2 … "
         "S1 learns from S3 … steps down … S3 … leads term 4"
     )
-    student.play_for(700)
-    assert student.leaders == {"S3": 4}
+    assert reader.leaders == {"S3": 4}
+
+
+def test_with_pre_vote_the_terms_stay():
+    reader = Reader(LAB, "What do the terms do now?", slice_ms=20)
+    reader.follow()
+    assert reader.leaders == {"S2": 1}
+    assert {server.current_term for server in reader.view.servers.values()} == {1}
 
 
 def test_a_leader_that_hears_nobody_blocks_a_plain_cluster_too():
@@ -136,33 +142,30 @@ def test_a_broken_link_deposes_leaders_until_the_server_between_leads():
 
 
 def test_the_steps_show_how_entries_of_an_earlier_term_are_refused():
-    student = Student(experiment(LAB, 7))
+    reader = Reader(LAB, "read the sentence, and click **Play**")
     late = {
         sent.id
-        for sent in student.view.messages.values()
+        for sent in reader.view.messages.values()
         if isinstance(sent.message, AppendEntries) and sent.message.term == 1
     }
     assert len(late) == 4
-    student.click("NextNotable")
-    assert student.sentence == Mentions("S4 refuses S1 … term 1 … term 2")
-    student.play_until(lambda: late.isdisjoint(student.view.messages))
-    for server in ("S2", "S3", "S4", "S5"):
-        assert student.view.servers[server].refusal.term == 1
-        assert student.logs[server].endswith("2 2 2")
+    assert reader.follow()[0] == Mentions("S4 refuses S1 … term 1 … term 2")
+    assert late.isdisjoint(reader.view.messages)
+    assert all(log.endswith("2 2 2") for log in reader.logs.values())
+    assert not reader.violated
 
 
 @on_any_machine
 def test_without_the_rule_the_lab_stops_with_the_committed_entry_deleted(slice_ms: float):
-    student = Student(experiment(LAB, 8), slice_ms)
-    complete = student.logs["S5"]
+    reader = Reader(LAB, "compare the log of `S4`", slice_ms)
+    complete = reader.logs["S5"]
     shortened = "1 1 1 1 1 1"
-    student.play_to_stop()
-    assert (student.logs["S4"], student.logs["S3"]) == (shortened, complete)
-    assert student.sentence == Mentions("S4 … committed … 8")
-    student.step_until(lambda: list(student.logs.values())[1:] == [shortened] * 4)
-    assert "S5" not in student.leaders
-    assert student.values("x") == ["0", "2", "2", "2", "2"]
-    attempt = student.view.servers["S1"].log[7]
+    assert reader.follow("the others") == [Mentions("Monotonic Commit … S4 … committed … 8")]
+    assert (reader.logs["S4"], reader.logs["S3"]) == (shortened, complete)
+    reader.follow()
+    assert (reader.logs["S5"], reader.leaders) == (shortened, {})
+    assert reader.values("x") == ["0", "2", "2", "2", "2"]
+    attempt = reader.view.servers["S1"].log[7]
     assert (attempt.term, attempt.command) == (1, Set("x", "2"))
 
 

@@ -1,9 +1,10 @@
 """What lab 06 says about its clusters, after what it asks the student to do."""
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment, run_cell
-from helpers.student import Student, on_any_machine
+from helpers.student import on_any_machine
 
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.explain.fates import fate_text
@@ -16,19 +17,19 @@ COLUMNS = 58
 """The characters that fit into a line of output on a laptop, while a lab is docked."""
 
 
-@pytest.mark.parametrize("power_loss, left", [(False, 3), (True, 2)])
-def test_an_entry_without_a_sync_survives_only_the_end_of_the_process(power_loss: bool, left: int):
-    student = Student(experiment(LAB, 1))
-    assert student.leaders == {"S1": 1}
-    assert list(student.logs.values()) == ["1 1 1", "1 1", "1 1"]
-    assert student.view.servers["S1"].synced_index == 2
-    assert not any(getattr(sent.message, "entries", ()) for sent in student.view.messages.values())
-    student.click("Crash", server="S1", power_loss=power_loss)
-    assert student.sentence == Mentions("S1 … synced")
-    assert ("disk" in student.sentence) == power_loss, "a killed process leaves it in memory"
-    student.click("Restart", server="S1")
-    assert student.sentence == Mentions(f"S1 restarts … up to entry {left}")
-    assert student.view.servers["S1"].log.last_index == left
+def test_an_entry_without_a_sync_survives_only_the_end_of_the_process():
+    reader = Reader(LAB, "**Kill**")
+    assert reader.leaders == {"S1": 1}
+    assert list(reader.logs.values()) == ["1 1 1", "1 1", "1 1"]
+    assert reader.view.servers["S1"].synced_index == 2
+    assert not any(getattr(sent.message, "entries", ()) for sent in reader.view.messages.values())
+    for button, last_index in (("Kill", 3), ("Crash", 2)):
+        reader.follow(f"**{button}**")
+        assert reader.sentence == Mentions("S1 … synced")
+        assert ("disk" in reader.sentence) == (button == "Crash"), "Kill leaves it in memory"
+        reader.follow("**Restart**")
+        assert reader.sentence == Mentions(f"S1 restarts … up to entry {last_index}")
+        assert reader.view.servers["S1"].log.last_index == last_index
 
 
 def test_the_fate_of_a_killed_servers_entry_blames_no_power_failure():
@@ -64,13 +65,11 @@ def test_no_output_wraps_beside_the_docked_lab(number: int, capsys):
 
 
 def test_only_the_value_without_an_answer_is_lost_and_sent_again():
-    student = Student(experiment(LAB, 4))
-    assert list(student.logs.values()) == ["1 1"] * 3
-    assert list(student.view.pending) == ["C1"]
-    student.play_until(lambda: student.values("x") == ["1"] * 3)
-    student.play_until(lambda: "2" in student.values("x"))
-    assert student.sentence == Mentions("S3 commits … answers C1")
-    student.play_until(lambda: student.values("x") == ["2"] * 3)
+    reader = Reader(LAB, "is `x=2` in any log?")
+    assert list(reader.logs.values()) == ["1 1"] * 3
+    assert list(reader.view.pending) == ["C1"]
+    assert reader.follow() == [Mentions("S3 commits … answers C1")]
+    assert reader.values("x") == ["1", "1", "2"]
 
 
 def test_the_records_of_the_file_begin_where_the_lab_says():
@@ -98,60 +97,47 @@ def test_a_torn_record_is_dropped_and_a_damaged_one_is_not(capsys):
     assert SECTOR_BYTES == 512
 
 
-def elect_s1_and_restart_its_voter(student: Student) -> None:
-    student.click("TimeOut", server="S1")
-    student.play_for(100)
-    assert student.leaders == {"S1": 1}
-    student.click("Crash", server="S3")
-    student.click("Restart", server="S3")
-
-
 @on_any_machine
 def test_the_lab_stops_with_two_leaders_of_one_term_if_a_disk_forgets(slice_ms: float):
-    student = Student(experiment(LAB, 8), slice_ms)
-    elect_s1_and_restart_its_voter(student)
-    student.play_to_stop()
-    assert student.sentence == Mentions("Monotonic Term … S3 … term 0")
-    assert "announcing" not in cluster_status(student.view).text, "S1 has committed an entry"
-    student.click("TimeOut", server="S2")
-    student.play_to_stop()
-    assert student.sentence == Mentions("Vote Once … S3 … S1 … S2 … term 1")
-    student.play_to_stop()
-    assert student.sentence == Mentions("Election Safety … S1 and S2 … term 1")
-    assert student.violated == {*AFTER_FORGETTING, "Vote Once", "Election Safety"}
-    assert student.leaders == {"S1": 1, "S2": 1}
-    assert "can commit" not in cluster_status(student.view).text, "both depend on S3"
+    reader = Reader(LAB, "Wait until it has an **L**", slice_ms)
+    reader.follow("The lab stops")
+    reader.play_to_stop()
+    assert reader.sentence == Mentions("Monotonic Term … S3 … term 0")
+    assert "announcing" not in cluster_status(reader.view).text, "S1 has committed an entry"
+    assert reader.follow() == [
+        Mentions("Vote Once … S3 … S1 … S2 … term 1"),
+        Mentions("Election Safety … S1 and S2 … term 1"),
+    ]
+    assert reader.violated == {*AFTER_FORGETTING, "Vote Once", "Election Safety"}
+    assert reader.leaders == {"S1": 1, "S2": 1}
+    assert "can commit" not in cluster_status(reader.view).text, "both depend on S3"
 
 
 def test_a_sound_disk_prevents_the_second_leader():
-    student = Student(experiment(LAB, 8).replace("loses_writes=True", "loses_writes=False"))
-    elect_s1_and_restart_its_voter(student)
-    student.click("TimeOut", server="S2")
-    student.play_for(100)
-    assert student.leaders == {"S1": 1}
-
-
-def test_a_running_leader_gives_a_wiped_server_the_write_back():
-    student = Student(experiment(LAB, 9))
-    assert student.leaders == {"S1": 1}
-    student.click("Restart", server="S2")
-    assert student.sentence == Mentions("Monotonic Term … S2 … wiped … add a new one … add_server")
-    student.play_until(lambda: student.values("paid")[1] == "yes")
-    assert student.values("x")[1] == "1"
-    assert student.violated == AFTER_FORGETTING
+    cluster = run_cell(experiment(LAB, 8).replace("loses_writes=True", "loses_writes=False"))
+    cluster.time_out("S1")
+    cluster.run_for(100)
+    cluster.crash("S3")
+    cluster.restart("S3")
+    cluster.time_out("S2")
+    cluster.run_for(100)
+    assert [server.id for server in cluster.view.leaders] == ["S1"]
 
 
 @on_any_machine
-def test_a_wipe_loses_the_write_without_the_leader(slice_ms: float):
-    student = Student(experiment(LAB, 9), slice_ms)
-    student.click("Crash", server="S1")
-    student.click("Restart", server="S2")
-    student.click("Restart", server="S3")
-    student.play_to_stop()
-    assert list(student.leaders) == ["S3"]
-    assert student.sentence == Mentions("Leader Completeness … S3 … lacks SET paid yes")
-    student.play_to_stop_with(lambda: student.values("x")[1] == "1")
-    assert student.values("paid")[1:] == [None, None]
+def test_a_wiped_server_gets_the_write_back_only_from_a_running_leader(slice_ms: float):
+    reader = Reader(LAB, "get the write back?", slice_ms)
+    assert reader.leaders == {"S1": 1}
+    reader.follow("**Restart**")
+    assert reader.sentence == Mentions("Monotonic Term … S2 … wiped … add a new one … add_server")
+    reader.follow("back?")
+    assert (reader.values("paid")[1], reader.values("x")[1]) == ("yes", "1")
+    assert reader.violated == AFTER_FORGETTING
+
+    assert reader.follow() == [Mentions("Leader Completeness … S3 … lacks SET paid yes")]
+    assert list(reader.leaders) == ["S3"]
+    reader.play_to_stop_with(lambda: reader.values("x")[1] == "1")
+    assert reader.values("paid")[1:] == [None, None]
 
 
 def test_replacing_a_wiped_member_is_safe():

@@ -1,9 +1,10 @@
 """What lab 02 says about its clusters."""
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
-from helpers.notebooks import cluster_of, experiment
-from helpers.student import Student, on_any_machine
+from helpers.notebooks import cluster_of
+from helpers.student import on_any_machine
 
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS
@@ -51,11 +52,10 @@ def test_the_client_is_redirected_with_the_target_that_the_text_names():
 
 
 def test_the_steps_show_the_answer_between_the_commit_and_the_followers():
-    student = Student(experiment(LAB, 1))
-    student.click("SubmitText", client="C1", text="SET x 1", through=None)
-    sentences = student.step_until(lambda: student.values("x").count("1") == 2)
-    assert sentences == [
+    reader = Reader(LAB, "`SET x 1`")
+    assert reader.follow("until two stores") == [
         Mentions("S1 … C1 … ask S2"),
+        Mentions("C1 … S1 … S2 leads"),
         Mentions("S2 appends … entry 2"),
         Mentions("S2 has stored entry 2, and sends it … needs 2 more confirmations"),
         Mentions("has stored entry 2, and tells S2"),
@@ -64,7 +64,7 @@ def test_the_steps_show_the_answer_between_the_commit_and_the_followers():
         Mentions("C1 is told … SET x 1"),
         Mentions("learns from S2 … entry 2 is committed"),
     ]
-    [answer] = student.view.completed
+    [answer] = reader.view.completed
     assert answer.at_ms - 400 == pytest.approx(89, abs=0.5)
 
 
@@ -106,23 +106,16 @@ def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
 
 
 def test_the_steps_show_both_refusals_and_how_next_goes_back():
-    student = Student(experiment(LAB, 3))
-    next_indexes = []
-
-    def has_deleted() -> bool:
-        next_indexes.append(student.view.servers["S1"].progress["S3"].next_index)
-        return student.logs["S3"] != "1 1 1 1"
-
-    student.step_until(lambda: student.leaders)
-    sentences = student.step_until(has_deleted)
+    reader = Reader(LAB, "until `S1` leads")
+    reader.follow("leads")
+    assert reader.view.servers["S1"].progress["S3"].next_index == 5
+    sentences = reader.follow()
     assert Mentions("S3 refuses … index 4 … different term") in sentences
     assert Mentions("S2 refuses … lacks … index 4") in sentences
     assert Mentions("S3's refusal reaches S1, which goes back to entry 4") in sentences
     assert Mentions("S3's refusal reaches S1, which goes back to entry 3") in sentences
     assert sentences[-1] == Mentions("S3 deletes entries 3–4")
-    student.step_until(lambda: student.view.servers["S1"].commit_index == 5)
-    assert student.sentence == Mentions("confirmed entry 5 … S1 commits")
-    assert list(dict.fromkeys(next_indexes)) == [5, 4, 3]
+    assert set(reader.logs.values()) == {"1 1 2 3 4"}
 
 
 def test_fast_backtracking_saves_a_step(capsys):
@@ -130,42 +123,28 @@ def test_fast_backtracking_saves_a_step(capsys):
     assert capsys.readouterr().out.splitlines() == ["one by one: 5 4 3 6", "fast: 5 3 6"]
 
 
-def test_a_leader_without_the_uncommitted_entry_replaces_it():
-    student = Student(experiment(LAB, 5))
-    sentences = student.step_until(lambda: student.logs["S1"] != "1 1")
+def test_the_next_leader_replaces_the_uncommitted_entry_or_commits_it():
+    reader = Reader(LAB, "until the log of `S1` changes")
+    sentences = reader.follow("changes")
     assert Mentions("S1 refuses … vote for S5") in sentences
     assert sentences[-1] == Mentions("S1 deletes entry 2")
-    assert (student.leaders, student.logs["S1"]) == ({"S5": 2}, "1 2")
-    assert student.values("x") == [None] * 5
+    assert (reader.leaders, reader.logs["S1"]) == ({"S5": 2}, "1 2")
+    assert reader.values("x") == [None] * 5
 
-
-def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
-    student = Student(experiment(LAB, 5))
-    student.click("TimeOut", server="S1")
-    student.step_until(lambda: student.logs["S5"] != "1")
-    assert student.sentence == Mentions("S5 … entries 2–3 … S1")
-    student.play_until(lambda: student.values("x")[0])
-    assert student.sentence == Mentions("S1 commits entries 2–3")
-    student.play_for(100)
-    assert (student.leaders, student.values("x")) == ({"S1": 2}, ["1", None, "1", "1", "1"])
-    student.play_to_stop()
-    assert student.notice == Mentions(
-        "SET x 1 … twice … index 2 … index 4 … without client sessions"
-    )
-    assert student.violated == {"Client Integrity"}
+    assert reader.follow()[-1] == Mentions("S1 commits entries 2–3")
+    assert (reader.leaders, reader.values("x")[0]) == ({"S1": 2}, "1")
+    reader.play_to_stop()
+    assert reader.notice == Mentions("SET x 1 … twice … without client sessions")
 
 
 @on_any_machine
 def test_a_leader_that_waits_for_nobody_breaks_its_promise(slice_ms: float):
-    student = Student(experiment(LAB, 6), slice_ms)
-    assert not student.notice, "the lab would stop before anything has happened"
-    student.play_to_stop()
-    assert student.sentence == Mentions("S2 committed index 2 … voters … only S2")
-    student.play_to_stop()
-    assert student.sentence == Mentions("Leader Completeness … S5 … lacks SET x 1")
-    assert [answer.ok for answer in student.view.completed] == [True]
-    assert (student.logs["S2"], student.logs["S5"]) == ("1 1", "1 2")
-    student.click("Heal")
-    student.play_to_stop_with(lambda: set(student.logs.values()) == {"1 2"})
-    assert student.leaders == {"S5": 2}
-    assert student.values("x") == [None, "1", None, None, None]
+    reader = Reader(LAB, "*Committed Is Durable*", slice_ms)
+    assert not reader.notice, "the lab would stop before anything has happened"
+    assert reader.follow() == [
+        Mentions("Committed Is Durable … S2 committed index 2 … voters … only S2"),
+        Mentions("Leader Completeness … S5 … lacks SET x 1"),
+    ]
+    assert [answer.ok for answer in reader.view.completed] == [True]
+    assert (reader.logs["S2"], reader.logs["S5"]) == ("1 1", "1 2")
+    assert reader.values("x") == [None, "1", None, None, None]

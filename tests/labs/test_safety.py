@@ -1,8 +1,9 @@
 """What lab 05 says about its clusters, after what it asks the student to do."""
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
-from helpers.notebooks import cluster_of, experiment
+from helpers.notebooks import cluster_of
 from helpers.raft_network import terms_of
 from helpers.student import Student, on_any_machine
 
@@ -35,26 +36,6 @@ def elect(cluster: Cluster, candidate: str, *voters: str) -> None:
     cluster.run_for(5)
     for voter in voters:
         deliver(cluster, candidate, voter, RequestVote)
-
-
-def click_deliver(
-    student: Student, source: str, target: str, kind: type[Message] = AppendEntries
-) -> None:
-    """Like `deliver`, in a lab that plays."""
-    student.play_for(5)
-    sent = [
-        it.id
-        for it in student.view.messages.values()
-        if (it.source, it.target) == (source, target) and isinstance(it.message, kind)
-    ]
-    student.click("ReleaseMessage", message=max(sent))
-    student.play_for(50)
-
-
-def click_elect(student: Student, candidate: str, *voters: str) -> None:
-    student.click("TimeOut", server=candidate)
-    for voter in voters:
-        click_deliver(student, candidate, voter, RequestVote)
 
 
 def band(student: Student) -> list[str]:
@@ -93,30 +74,25 @@ def test_only_the_log_with_the_later_term_wins():
 
 
 def test_the_steps_give_the_reasons_for_three_refusals():
-    student = Student(experiment(LAB, 1))
-    student.click("TimeOut", server="S1")
-    servers = ("S2", "S3", "S4")
-    sentences = student.step_until(
-        lambda: all(student.view.servers[name].current_term == 3 for name in servers)
-    )
-    for name in servers:
+    reader = Reader(LAB, "which servers *can win*")
+    sentences = reader.follow("three have refused")
+    for name in ("S2", "S3", "S4"):
         assert Mentions(f"{name} refuses … S1 … term 1 … term 2") in sentences
-    student.click("TimeOut", server="S2")
-    student.play_until(lambda: set(student.logs.values()) == {"1 1 2 4"})
-    assert student.leaders == {"S2": 4}
+    assert Mentions("S5 votes for S1") in sentences
+    reader.follow()
+    assert (reader.leaders, reader.logs["S1"]) == ({"S2": 4}, "1 1 2 4")
 
 
 @on_any_machine
 def test_without_the_vote_rule_a_client_loses_its_command(slice_ms: float):
-    student = Student(experiment(LAB, 2), slice_ms)
-    student.click("Heal")
-    student.click("TimeOut", server="S5")
-    student.play_to_stop()
-    assert student.leaders == {"S5": 2}
-    assert list(student.logs.values()) == ["1 1", "1 1", "1 1", "1 1", "1 2"]
-    assert student.sentence == Mentions("Leader Completeness … S5 … SET x 1")
-    student.play_to_stop_with(lambda: set(student.logs.values()) == {"1 2"})
-    assert student.values("x") == [None, "1", None, None, None]
+    reader = Reader(LAB, "click **Heal**, then `S5`", slice_ms)
+    assert reader.follow("When the lab stops") == [Mentions("Leader Completeness … S5 … SET x 1")]
+    assert reader.leaders == {"S5": 2}
+    assert list(reader.logs.values()) == ["1 1", "1 1", "1 1", "1 1", "1 2"]
+    reader.follow()
+    assert set(reader.logs.values()) == {"1 2"}
+    assert reader.values("x") == [None, "1", None, None, None]
+    assert "State Machine Safety" in reader.violated
 
 
 def test_figure_7_takes_three_votes_and_three_messages():
@@ -136,17 +112,19 @@ def test_figure_7_takes_three_votes_and_three_messages():
 
 
 def test_each_delivery_to_s7_tells_why_it_is_refused_or_what_it_repairs():
-    student = Student(experiment(LAB, 3))
-    click_elect(student, "S1", "S2", "S3", "S6")
-    next_indexes = []
-    for facts in ("refuses … index 10", "refuses … index 6", "deletes entries 4–11"):
-        next_indexes.append(student.view.servers["S1"].progress["S7"].next_index)
-        click_deliver(student, "S1", "S7")
-        student.play_for(900)  # A slow reader still finds the sentence.
-        assert student.sentence == Mentions(f"S7 … {facts}")
-    assert next_indexes == [11, 7, 4]
-    click_deliver(student, "S1", "S5")
-    assert student.logs["S5"] == student.logs["S7"] == student.logs["S1"]
+    reader = Reader(LAB, "Make `S1` the leader", choice="S2 S3 S6")
+    reader.follow("of its requests")
+    assert reader.leaders == {"S1": 8}
+    assert reader.view.servers["S1"].progress["S7"].next_index == 11
+    assert reader.follow("logs match") == [
+        Mentions("S7 refuses … index 10"),
+        Mentions("S7 refuses … index 6"),
+        Mentions("S7 deletes entries 4–11"),
+    ]
+    reader.play_for(900)  # A slow reader still finds the sentence.
+    assert reader.sentence == Mentions("S7 deletes entries 4–11")
+    assert reader.follow() == [Mentions("S5 deletes entries 11–12")]
+    assert reader.logs["S5"] == reader.logs["S7"] == reader.logs["S1"]
 
 
 def committed_after_s2_has_timed_out(cluster: Cluster) -> str:
@@ -211,42 +189,33 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
 
 
 def test_the_band_tells_when_the_entries_of_figure_8_are_committed():
-    student = Student(experiment(LAB, 4))
-    click_elect(student, "S1", "S2", "S3")
-    click_deliver(student, "S1", "S2")
-    while student.logs["S3"] != "1 2":
-        click_deliver(student, "S1", "S3")
-    assert student.sentence == Mentions("majority … entry 2 … can't commit … older term")
-    student.play_for(900)
-    assert band(student)[0] == Mentions("old term")
+    reader = Reader(LAB, "It leads term 4")
+    sentences = reader.follow("but not entry 3")
+    assert sentences[-1] == Mentions("majority … entry 2 … can't commit … older term")
+    reader.play_for(900)
+    assert band(reader)[0] == Mentions("old term")
 
-    student.click("Crash", server="S1")
-    student.click("TimeOut", server="S5")
-    click_elect(student, "S5", "S3", "S4")
-    for follower in ("S3", "S4"):
-        while student.logs[follower] != "1 3 5":
-            click_deliver(student, "S5", follower)
-    assert student.sentence == Mentions("majority … entry 3 … own term … S5 commits")
-    assert band(student) == ["committed"]
+    reader.follow("until entry 2 changes there")
+    assert (reader.leaders, reader.logs["S2"], reader.logs["S3"]) == ({"S5": 5}, "1 2 4", "1 3")
+    sentences = reader.follow("of term 5")
+    assert sentences[-1] == Mentions("majority … entry 3 … own term … S5 commits")
+    assert band(reader) == ["committed"]
+    reader.follow()
+    assert log_state(reader.view, None)["fate_wordings"][0] == Mentions("overwritten … S1")
 
 
 @pytest.mark.parametrize("slice_ms", [1.0, 5.0, 13.0, 20.0, 50.0, 400.0])
 def test_counting_copies_of_old_entries_breaks_the_state_machines(slice_ms: float):
     """The lab stops at the end of a slice, so at a higher speed S1 leads on for longer."""
-    student = Student(experiment(LAB, 5), slice_ms)
-    student.click("TimeOut", server="S1")
-    student.play_to_stop()
-    assert student.sentence == Mentions("Commit Only Own Term … S1 … term 2")
-    assert student.values("x2") == ["2", None, None, None, None]
-    student.click("Crash", server="S1")
-    student.click("Heal")
-    student.click("TimeOut", server="S5")
-    student.play_to_stop_with(lambda: student.view.servers["S5"].commit_index == 2)
-    assert "State Machine Safety" in student.violated
+    reader = Reader(LAB, "commits the entry of term 2", slice_ms)
+    assert reader.follow("The lab stops") == [Mentions("Commit Only Own Term … S1 … term 2")]
+    assert reader.values("x2") == ["2", None, None, None, None]
+    reader.follow()
+    assert "State Machine Safety" in reader.violated
     if slice_ms <= 5:  # a longer slice includes S5's election, and stops with that violation
-        assert student.sentence == Mentions("State Machine Safety … S5 … SET x2 3 … S1 … SET x2 2")
-    assert (student.logs["S1"], student.logs["S5"]) == ("1 2", "1 3")
-    assert student.values("x2")[-1] == "3"
+        assert reader.sentence == Mentions("State Machine Safety … S5 … SET x2 3 … S1 … SET x2 2")
+    assert (reader.logs["S1"], reader.logs["S5"]) == ("1 2", "1 3")
+    assert reader.values("x2")[-1] == "3"
 
 
 def test_three_other_servers_of_figure_7_could_lead():

@@ -2,13 +2,13 @@
 
 import re
 
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
-from helpers.notebooks import cluster_of, experiment
-from helpers.student import Student
+from helpers.notebooks import cluster_of
 
-from raftcore.bugs import PLANTED_BUGS
 from raftcore.vocabulary.events import MessageSent, SnapshotInstalled
 from raftcore.vocabulary.extension_messages import InstallSnapshot
+from widgets.views.log.log_grid import log_state
 
 LAB = "07_snapshots.ipynb"
 
@@ -22,19 +22,15 @@ def test_snapshots_keep_the_file_small(capsys):
     assert final < 300
 
 
-def test_a_follower_takes_a_snapshot_alone():
-    student = Student(experiment(LAB, 2))
-    assert "S2" not in student.leaders
-    student.click("TakeSnapshot", server="S2")
-    assert student.sentence == Mentions("S2 … entry 6 … snapshot")
-    student.play_for(100)
-    snapshots = {name: server.snapshot for name, server in student.view.servers.items()}
-    assert snapshots["S1"] is snapshots["S3"] is None
-    assert (snapshots["S2"].last_included_index, dict(snapshots["S2"].encoded_store)) == (
-        6,
-        {"x": "3", "y": "4"},
-    )
-    assert snapshots["S2"].sessions
+def test_a_follower_takes_a_snapshot_alone_and_a_click_shows_what_it_holds():
+    reader = Reader(LAB, "**Snapshot**")
+    assert "S2" not in reader.leaders
+    reader.follow("**Snapshot**")
+    assert reader.sentence == Mentions("S2 … entry 6 … snapshot")
+    reader.follow()
+    first, second, third = (row["snapshot"] for row in log_state(reader.view, None)["servers"])
+    assert first is third is None
+    assert second["text"] == Mentions("to 6 … term 1 … x=3 … y=4 … 1 session")
 
 
 def test_the_follower_gets_a_snapshot_in_pieces():
@@ -49,17 +45,15 @@ def test_the_follower_gets_a_snapshot_in_pieces():
 
 
 def test_the_steps_stop_at_the_switch_to_the_snapshot_and_at_its_pieces():
-    student = Student(experiment(LAB, 3))
-
-    def pieces() -> list[InstallSnapshot]:
-        messages = (sent.message for sent in student.view.messages.values())
-        return [message for message in messages if isinstance(message, InstallSnapshot)]
-
-    student.step_until(pieces)
-    assert student.sentence == Mentions("S3 needs entry 2 … gone … snapshot … pieces")
-    first, last = student.step_until(lambda: student.values("x7")[2])
-    assert first == Mentions("first piece … S3 … 64 bytes")
-    assert last == Mentions("S3 installs … snapshot")
+    reader = Reader(LAB, "something other than entries")
+    assert reader.follow("read why")[-1] == Mentions("S3 needs entry 2 … gone … snapshot … pieces")
+    assert InstallSnapshot in {type(sent.message) for sent in reader.view.messages.values()}
+    assert reader.follow() == [
+        Mentions("first piece … S3 … 64 bytes"),
+        Mentions("S3 … 64 bytes"),
+        Mentions("S3 installs … snapshot"),
+    ]
+    assert reader.logs["S3"] == ""
 
 
 def test_a_follower_that_missed_20_commands_needs_a_snapshot(capsys):
@@ -71,14 +65,19 @@ def test_a_follower_that_missed_20_commands_needs_a_snapshot(capsys):
 
 
 def test_a_late_piece_removes_a_committed_entry():
-    student = Student(experiment(LAB, 5))
-    [held_id] = student.view.held_ms
-    assert student.view.messages[held_id].message.done, "only then Figure 13 reaches step 6"
-    assert student.values("y") == ["1"] * 3
-    student.click("ReleaseMessage", message=held_id)
-    assert [server.log.last_index for server in student.view.servers.values()] == [11, 11, 10]
-    assert student.sentence == Mentions("Monotonic Commit … S3 … index 11")
+    reader = Reader(LAB, "**Deliver**")
+    [held_id] = reader.view.held_ms
+    assert reader.view.messages[held_id].message.done, "only then Figure 13 reaches step 6"
+    assert reader.values("y") == ["1"] * 3
+    reader.follow()
+    assert [server.log.last_index for server in reader.view.servers.values()] == [11, 11, 10]
+    assert reader.sentence == Mentions("Monotonic Commit … S3 … index 11")
 
 
-def test_the_bug_of_exercise_2_appends_twice():
-    assert PLANTED_BUGS["29"].reproduce().servers["S2"].kv_store["x"] == "-++"
+def test_exercise_2_opens_at_the_second_append_and_steps_back_to_the_lost_answer():
+    reader = Reader(LAB, "until an answer is lost")
+    assert reader.sentence == Mentions("S2 applied APPEND x + … twice")
+    assert (reader.values("x")[1], list(reader.view.pending)) == ("-++", ["C1"])
+    assert " ".join(reversed(reader.follow())) == Mentions(
+        "S1 … C1 is lost … S2 … snapshot … S2 leads term 2 … C1 … no answer … S2 appends"
+    )

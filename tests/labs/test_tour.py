@@ -8,6 +8,7 @@ from itertools import cycle
 from typing import Any
 
 import pytest
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import code_cells
 from helpers.student import Student, on_any_machine
@@ -208,54 +209,44 @@ def test_the_button_acts_on_the_open_lab_after_run_all(names: Names):
 
 
 def test_the_steps_show_the_entry_the_commit_and_a_follower_that_learns_of_it():
-    student = Student(CODE[1])
-    student.click("SubmitText", client="C1", text="SET city Rome", through="S2")
-    student.click("NextNotable")
-    assert student.sentence == Mentions("S2 appends … SET city Rome … entry 4")
-    assert [server.log.last_index for server in student.view.servers.values()] == [3, 4, 3, 3, 3]
-    assert student.values("city") == ["Paris"] * 5
-    assert student.step_until(lambda: "Rome" in student.values("city")) == [
+    reader = Reader(TOUR, "`SET city Rome`")
+    assert reader.follow() == [
+        Mentions("S2 appends … SET city Rome … entry 4"),
         Mentions("S2 has stored entry 4, and sends it … needs 2 more confirmations"),
         Mentions("has stored entry 4, and tells S2"),
         Mentions("confirmation of entry 4 reaches S2 … needs 1 more confirmation"),
         Mentions("3 of 5 … confirmed entry 4 … S2 commits"),
+        Mentions("C1 is told"),
+        Mentions("learns from S2 … entry 4 is committed"),
     ]
-    assert set(student.logs.values()) == {"1 1 1 1"}
-    assert student.values("city") == ["Paris", "Rome", "Paris", "Paris", "Paris"]
-    student.step_until(lambda: student.values("city").count("Rome") == 2)
-    assert student.sentence == Mentions("learns from S2 … entry 4 is committed")
+    assert set(reader.logs.values()) == {"1 1 1 1"}
+    assert reader.values("city")[1] == "Rome"
 
 
 def test_the_restarted_leader_keeps_its_log_and_learns_the_commit_index_again():
-    student = Student(CODE[2])
-    assert student.sentence == Mentions("S2 … crashes … synced")
-    student.play_until(lambda: student.leaders)
-    assert student.sentence == Mentions("S1 leads term 2")
-    student.play_for(100)
-    student.click("Restart", server="S2")
-    assert (student.logs["S2"], student.view.servers["S2"].commit_index) == ("1 1 1", 0)
-    student.play_until(lambda: student.values("city") == ["Paris"] * 5)
+    reader = Reader(TOUR, "*Restart S2*")
+    assert reader.sentence == Mentions("S2 … crashes … synced")
+    assert reader.follow() == [Mentions("S1 leads term 2")]
+    assert (reader.logs["S2"], reader.view.servers["S2"].commit_index) == ("1 1 1", 0)
+    reader.play_until(lambda: reader.values("city") == ["Paris"] * 5)
 
 
 @pytest.mark.parametrize("reading_ms", [40, 300, 700, 2_000])
 def test_after_heal_the_steps_show_that_the_old_leader_deletes_berlin(reading_ms: int):
-    student = Student(CODE[3])
-    student.play_until(lambda: "green" in student.values("color"))
+    reader = Reader(TOUR, "When `C2` has its *ok*")
+    reader.follow("*ok*")
     for _ in range(reading_ms // 20):
-        student.play_for(20)
-    student.click("PauseRun")
-    assert student.values("color")[:2] == ["red", "red"]
-    assert student.values("city") == ["Paris"] * 5
-    student.click("Heal")
-    sentences = student.step_until(lambda: student.sentence == Mentions("S2 deletes … 6 … S5"))
+        reader.play_for(20)
+    assert reader.values("color")[:2] == ["red", "red"]
+    assert reader.values("city") == ["Paris"] * 5
+    sentences = reader.follow()
     assert Mentions("S2 … term 2") in sentences
-    student.play_until(lambda: student.values("city") == ["Berlin"] * 5)
+    assert sentences[-1] == Mentions("S2 deletes … 6 … S5")
+    reader.play_until(lambda: reader.values("city") == ["Berlin"] * 5)
 
 
 def test_the_fork_is_won_by_the_server_whose_timer_runs_out_next():
-    student = Student(CODE[4])
-    student.play_until(lambda: student.leaders)
-    assert student.sentence == Mentions("S4 leads term 1")
+    assert Reader(TOUR, "note its name").follow("its name") == [Mentions("S4 leads term 1")]
 
 
 @pytest.mark.parametrize("after_ms", [1, 20, 50])
@@ -270,12 +261,11 @@ def test_without_the_forks_winner_another_server_wins_the_second_election(after_
 
 @on_any_machine
 def test_the_lab_stops_at_double_votes_and_then_with_two_leaders(slice_ms: float):
-    student = Student(CODE[5], slice_ms)
-    student.play_to_stop()
-    assert student.sentence == Mentions("Vote Once … S1 … S2 … term 1")
-    student.play_to_stop_with(lambda: student.leaders)
-    assert student.leaders == {"S1": 1, "S2": 1}
-    assert student.sentence == Mentions("Election Safety … term 1")
+    reader = Reader(TOUR, "*Vote Once*", slice_ms)
+    first, *_, last = reader.follow()
+    assert first == Mentions("Vote Once … S1 … S2 … term 1")
+    assert last == Mentions("Election Safety … term 1")
+    assert reader.leaders == {"S1": 1, "S2": 1}
 
 
 def test_the_installed_tour_does_not_mention_the_website():

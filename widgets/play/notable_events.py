@@ -90,6 +90,9 @@ QUIET_ACTIONS = (
 )
 """Actions to leave out: either they are of no interest, or the events they cause are notable."""
 
+MOST_PIECES = 8
+"""Steps stop at this many pieces of a snapshot, so that a large one takes only a few clicks."""
+
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)
 
 ROUTINE_EVENTS = frozenset({events.TimerSet, events.Applied, events.QuorumHeard})
@@ -267,9 +270,12 @@ class _Retries(Struct):
         self.awaited[send_event.source] = (send_event.target, request.sequence_num)
         return request.sequence_num == awaited_num
 
-    def record_reply(self, delivery: events.MessageDelivered, reply: ClientReply) -> None:
-        if self.awaited.get(delivery.target) == (delivery.source, reply.sequence_num):
+    def record_reply(self, delivery: events.MessageDelivered, reply: ClientReply) -> bool:
+        """Record a reply, and return whether the client was waiting for it."""
+        was_awaited = self.awaited.get(delivery.target) == (delivery.source, reply.sequence_num)
+        if was_awaited:
             del self.awaited[delivery.target]
+        return was_awaited
 
 
 class _Votes(Struct):
@@ -351,6 +357,8 @@ class _Context(Struct):
     """The leader, the follower and the time of the latest refused AppendEntries' reply."""
     awaiting_piece: set[ServerId] = field(default_factory=set)
     """The followers that have got no piece since a transfer began, or since their restart."""
+    piece_offsets: dict[ServerId, int] = field(default_factory=dict)
+    """For each follower, the offset of the latest piece of a snapshot that was sent to it."""
     reads: dict[ClientId, Index] = field(default_factory=dict)
     """For each client that is reading, the highest committed index when it began."""
     inherited: _InheritedEntries = field(default_factory=_InheritedEntries)
@@ -373,12 +381,12 @@ class NotableEvents(TraceReader[_Savepoint]):
 
     - Each change of role, and each new election (Figure 4).
     - The votes for a candidate, until a majority of them has arrived and it leads. A split vote.
-    - A client's request, its retry after a timeout, and its answer. A read that waits for a
-      majority, but not under a workload.
+    - A client's request, its retry after a timeout, and its answer. Without a workload, also a read
+      that waits for a majority, a request that follows a redirection, and an answer that is lost.
     - Refusals: of a vote or a pre-vote, of a client that is redirected to the leader, and of
       AppendEntries. Of several equal ones, only the first; of votes, up to a majority.
     - A leader's retreat to an earlier entry after such a refusal, or its switch to a snapshot and
-      the arrival of the first piece. After a restart, that piece is notable again.
+      the arrival of the first piece, also after a restart. Then the sending of the next pieces.
     - Three events of a write: the leader's entry, the commit that answers the client, and the first
       follower that applies it.
     - The steps in between, for one write of a leader at a time and not under a workload: the leader
@@ -462,7 +470,7 @@ class NotableEvents(TraceReader[_Savepoint]):
             if commit not in self._by_kind["commit"][-1:]:
                 self._by_kind["commit"].append(commit)
             context.write.answered_index = context.inherited.committed
-        return "refusal" if reply.reason is Reason.NOT_LEADER and reply.leader_id else None
+        return "refusal" if _is_redirection(reply) else None
 
     def _vote_sent(self, event: events.MessageSent, reply: RequestVoteReply) -> NotableKind | None:
         """A user's rule may refuse by its reply alone. Another Raft's refusals have events."""
@@ -489,8 +497,13 @@ class NotableEvents(TraceReader[_Savepoint]):
         is_shown = entry.record_storing(event.source, self._context.configuration(event.target))
         return "progress" if is_shown else None
 
-    def _reply_arrived(self, event: events.MessageDelivered, reply: ClientReply) -> None:
-        self._context.retries.record_reply(event, reply)
+    def _reply_arrived(
+        self, event: events.MessageDelivered, reply: ClientReply
+    ) -> NotableKind | None:
+        """A client that is told who leads asks that server at once."""
+        was_awaited = self._context.retries.record_reply(event, reply)
+        is_followed = was_awaited and _is_redirection(reply)
+        return "progress" if is_followed and not self._context.has_workload else None
 
     def _append_answered(
         self, event: events.MessageDelivered, reply: AppendEntriesReply
@@ -503,6 +516,16 @@ class NotableEvents(TraceReader[_Savepoint]):
             return None
         was_needed = entry.record_confirmation(event.source, context.configuration(event.target))
         return "progress" if was_needed else None
+
+    def _piece_sent(self, event: events.MessageSent, piece: InstallSnapshot) -> NotableKind | None:
+        """Each piece after the first is notable when it sets out, but not when it is repeated."""
+        if not piece.data:
+            return None
+        offsets = self._context.piece_offsets
+        previous_offset = offsets.get(event.target, 0)
+        offsets[event.target] = piece.offset
+        size = piece.offset - previous_offset
+        return "progress" if 0 < piece.offset < MOST_PIECES * size else None
 
     def _piece_arrived(
         self, event: events.MessageDelivered, piece: InstallSnapshot
@@ -520,6 +543,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         RequestVoteReply: _vote_sent,
         AppendEntries: _append_sent,
         AppendEntriesReply: _append_reply_sent,
+        InstallSnapshot: _piece_sent,
     }
     _ON_DELIVERY: ClassVar[_MessageTrackers] = {
         ClientReply: _reply_arrived,
@@ -587,7 +611,7 @@ class NotableEvents(TraceReader[_Savepoint]):
             self._by_kind["fault"].append(fault)
 
     def _absorb_client_event(self, event: Event) -> NotableKind | None:
-        """Track reads, and return the event's kind if it is notable."""
+        """Track reads and answers, and return the event's kind if it is notable."""
         context = self._context
         if type(event) is events.Invoked:
             if type(event.command) is Get:
@@ -595,6 +619,9 @@ class NotableEvents(TraceReader[_Savepoint]):
             return "request"
         if type(event) is events.ReadStarted:
             return None if context.has_workload else "progress"
+        if type(event) is events.MessageDropped and type(event.message) is ClientReply:
+            is_result = event.message.is_answer and event.message.sequence_num > 0
+            return "answer" if is_result and not context.has_workload else None
         if type(event) is events.Completed:
             committed = context.reads.pop(event.client, 0)
             may_be_stale = event.ok and event.index < committed and not self._has_nodes
@@ -722,6 +749,11 @@ class NotableEvents(TraceReader[_Savepoint]):
         end = bisect_left(notables, end_ms, key=_time)
         indexes = thinned(range(first, end), most, lambda index: notables[index].at_ms)
         return tuple(notables[index] for index in indexes)
+
+
+def _is_redirection(reply: ClientReply) -> bool:
+    """Whether the reply refuses a command, and names the leader."""
+    return reply.sequence_num > 0 and reply.reason is Reason.NOT_LEADER and bool(reply.leader_id)
 
 
 def _position(event: NotableEvent) -> int:

@@ -153,6 +153,8 @@ def open_run(player: Player, run: Run, *, playing: bool) -> None:
         cause = failure.cause if failure else None
         if failure and cause:
             playhead.go_to(opening_ms(run.trace, failure))
+        elif violations and moment.branch.adapter.is_reproduced_bug:
+            playhead.go_to(violations[0].violation.at_ms)
     if violations and not cause:
         player.notice = violation_text(violations[0].violation)
     elif failure:

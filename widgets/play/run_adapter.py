@@ -122,6 +122,11 @@ class RunAdapter:
         """The failure of a test or a hunt that the run repeats. A file does not keep it."""
         return control_of(self._source).replayed_failure if self._source else None
 
+    @property
+    def is_reproduced_bug(self) -> bool:
+        """Whether a planted bug's trigger has made the run, and nobody has continued it."""
+        return bool(self._source and control_of(self._source).trigger_end == len(self.run.trace))
+
     def read_new_events(self) -> None:
         """Move `end_ms` up to the present. Only a live cluster needs this."""
 

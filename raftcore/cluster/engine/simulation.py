@@ -200,6 +200,8 @@ class Simulation:
         self.relations: RunRelations[Any, Simulation] = RunRelations()
         self.replayed_failure: Diagnosis | None = None
         """The failure of a test or a hunt that this run replays. Its checks may not detect it."""
+        self.trigger_end: int | None = None
+        """For the run of a planted bug, the length of its trace after the trigger."""
         self.captions: list[tuple[float, str]] = []
         """For a run of `what_breaks`, the times and captions of its `Story`."""
 

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from helpers.mentions import Mentions
+from helpers.student import Student
 
 import widgets
 from raftcore import Cluster
@@ -59,6 +60,18 @@ def rings(widget: object) -> list[Ring]:
         if isinstance(widget, Ring)
         else [ring for child in getattr(widget, "children", ()) for ring in rings(child)]
     )
+
+
+@pytest.mark.parametrize("slice_ms", [1.0, 20.0])
+def test_the_lab_pauses_once_when_its_challenge_is_solved(slice_ms: float) -> None:
+    student = Student(
+        'from widgets.course import Challenge\nlab = Challenge("Two leaders", seed=3)', slice_ms
+    )
+    [leader] = student.leaders
+    student.click("Partition", groups=[[leader]])
+    student.play_until(lambda: len(student.leaders) == 2)
+    assert not student.is_playing
+    student.play_for(100)
 
 
 def test_the_rings_offer_only_the_allowed_actions(lab: Challenge) -> None:

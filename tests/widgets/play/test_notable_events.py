@@ -62,7 +62,7 @@ def test_a_follower_that_tells_a_client_who_leads_is_notable():
         "SET x 1", through=next(name for name in cluster.server_ids if name != cluster.leader)
     )
     cluster.run_for(300)
-    assert kinds(cluster) == [*ELECTED, "request", "refusal", *WRITTEN]
+    assert kinds(cluster) == [*ELECTED, "request", "refusal", "progress", *WRITTEN]
 
 
 def test_the_restart_of_a_leader_that_crashed_ends_no_leadership():

@@ -82,6 +82,16 @@ def test_a_run_that_is_not_linearizable_opens_paused():
         assert lab.notice.startswith("Linearizable is violated: ")
 
 
+@pytest.mark.parametrize("number", ["1", "21", "25", "29"])
+def test_a_planted_bug_opens_at_its_first_violation_unless_it_was_continued(number: str):
+    broken = PLANTED_BUGS[number].reproduce()
+    with Lab(broken) as lab:
+        assert lab.shown_ms == broken.violations[0].at_ms
+    broken.heal()
+    with Lab(broken) as lab:
+        assert lab.shown_ms == broken.now_ms
+
+
 def test_a_run_with_a_violation_opens_paused_and_names_it():
     broken = PLANTED_BUGS["1"].reproduce()
     now_ms, first = broken.now_ms, broken.violations[0]

@@ -348,7 +348,7 @@ def test_known_violations_do_not_stop_time_again():
     with Lab(broken) as lab:
         assert not lab.playing
         lab.speed = 10
-        began_ms = broken.now_ms
+        lab.shown_ms = began_ms = broken.now_ms
         lab.play()
         wait_until(lambda: broken.now_ms > began_ms + 3 * SLICE_MS)
 

@@ -10,6 +10,7 @@ from widgets.assets import read_assets
 from widgets.course.challenge.state import ChallengeState
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
+from widgets.play.frame_source import RunMoment
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_request, show_from_start
 from widgets.views.base import View
@@ -85,17 +86,26 @@ class ChallengePanel(View):
             "is_unsaved": bool(self._saved_run and self._saved_run.problem),
         }
 
+    def is_solved(self, moment: RunMoment) -> bool:
+        """Whether the run has solved the challenge by this moment, while the panel is shown."""
+        if self._player is None:
+            return False
+        return self._attempt(moment.branch.number).judgement_at(moment.position).solved
+
     def _judgement(self, frame: Frame) -> Judgement:
+        return self._attempt(frame.run).judgement_at(frame.position)
+
+    def _attempt(self, run_number: int) -> Attempt:
         branches = self._player.playhead.branches if self._player else []
         runs = {branch.number: branch.run for branch in branches}
         # Forget the attempts whose runs the lab no longer has.
         self._attempts = {
             number: attempt for number, attempt in self._attempts.items() if number in runs
         }
-        if frame.run not in self._attempts:
-            run = runs[frame.run]
-            self._attempts[frame.run] = Attempt(start_of(self._start, run.scenario), run)
-        return self._attempts[frame.run].judgement_at(frame.position)
+        if run_number not in self._attempts:
+            run = runs[run_number]
+            self._attempts[run_number] = Attempt(start_of(self._start, run.scenario), run)
+        return self._attempts[run_number]
 
     def _handle(self, command: UiCommand) -> None:
         if command["type"] != "RestartChallenge":

@@ -16,7 +16,7 @@ from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from widgets.play.frame import Frame
-from widgets.play.notable_events import NotableEvents
+from widgets.play.notable_events import MOST_PIECES, NotableEvents
 from widgets.views.narration.narration import narrated_position
 from widgets.views.narration.sentences import narrate
 
@@ -187,15 +187,42 @@ def test_a_repair_says_how_the_leader_knew_where_to_go(log: str, hint: str, prev
 
 def test_a_snapshot_is_told_from_the_missing_entry_to_its_installation():
     cluster = RECIPES["Snapshot for a follower"].cluster()
-    *_, switch, piece, installation = story(cluster, 300)
-    size_bytes = next(
-        len(event.message.data)
-        for _, event in steps(cluster.trace, ev.MessageDelivered)
-        if isinstance(event.message, InstallSnapshot)
-    )
+    *_, switch, piece, next_piece, installation = story(cluster, 300)
+    size_bytes = cluster.config.snapshot_chunk_bytes
     assert switch == Mentions("S3 … entry 2 … gone … snapshot … pieces")
     assert piece == Mentions(f"first piece … S3 … {size_bytes} bytes")
+    assert next_piece == Mentions(f"S3 … {size_bytes} bytes")
     assert installation == Mentions("S3 installs")
+
+
+@pytest.mark.parametrize("size_bytes", [2, 16, 32])
+def test_each_of_the_first_pieces_is_on_its_way_at_one_stop(size_bytes: int):
+    cluster = Cluster(size=3, seed=1, snapshot_every=3, snapshot_chunk_bytes=size_bytes)
+    cluster.crash("S3")
+    for number in range(6):
+        cluster.client("C1").set(f"x{number}", number)
+    cluster.restart("S3")
+    cluster.run_until_converged()
+    pieces = [
+        event
+        for _, event in steps(cluster.trace, ev.MessageSent)
+        if isinstance(event.message, InstallSnapshot) and event.message.offset
+    ]
+    offsets = sorted({event.message.offset for event in pieces})
+    shown = [event.message.offset for event in pieces if event.at_ms in stop_times(cluster.trace)]
+    assert shown == offsets[: MOST_PIECES - 1] != []
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_a_request_after_a_redirection_and_a_lost_answer_are_stops(seed: int):
+    cluster = Cluster(seed=seed, config=FIGURE_2)
+    leader = cluster.run_until_elected()
+    cluster.run_for(50)
+    cluster.set_link(leader, "C1", up=False)
+    cluster.submit("SET x 1", client="C1", through=cluster.followers[0])
+    sentences = story(cluster, 200)
+    assert Mentions(f"C1 … {leader} leads") in sentences
+    assert Mentions(f"{leader} … to C1 is lost") in sentences
 
 
 def playing_positions(cluster: Cluster) -> set[int]:

@@ -113,11 +113,15 @@ class Reader(Student):
 
     Args:
         choice: The servers that the student picks where the text leaves that open.
+        setup: The code of the earlier cells that the lab's cell needs.
     """
 
-    def __init__(self, lab: str, words: str, slice_ms: float = 1.0, choice: str = "") -> None:
+    def __init__(
+        self, lab: str, words: str, slice_ms: float = 1.0, choice: str = "", setup: str = ""
+    ) -> None:
         self._lab = lab
-        self._code, self._text = _instruction(lab, words)
+        code, self._text = _instruction(lab, words)
+        self._code = f"{setup}\n{code}"
         self._choice = choice.split()
         self._clicks = [
             click

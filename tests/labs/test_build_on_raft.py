@@ -91,17 +91,15 @@ def test_a_crash_during_a_transfer_loses_no_money(after_ms: int):
 
 
 def test_a_transfer_that_only_the_crashed_leader_had_takes_effect_once():
-    student = student_after(2, 3, 4)
-    student.click("SubmitText", client="C1", text="TRANSFER ada bo 500")
-    student.step_until(lambda: not student.view.pending)
-    assert student.sentence == Mentions("C1 … not enough money")
+    student = Reader(LAB, "`TRANSFER ada bo 500`", setup=code_of(2, 3))
+    assert student.follow("its answer")[-1] == Mentions("C1 … not enough money")
     student.click("SubmitText", client="C1", text="TRANSFER ada bo 5")
     student.step_until(lambda: student.view.servers["S1"].log.last_index == 9)
     assert student.sentence == Mentions("S1 appends … TRANSFER ada bo 5")
     assert [server.log.last_index for server in student.view.servers.values()] == [9, 8, 8]
     assert list(student.view.pending) == ["C1"]
     student.click("Crash", server=student.view.leader)
-    student.play_for(1_000)
+    student.follow()
     assert student.values("ada")[1:] == ["55", "55"]
     assert student.values("bo")[1:] == ["145", "145"]
 

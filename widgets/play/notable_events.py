@@ -519,7 +519,8 @@ class NotableEvents(TraceReader[_Savepoint]):
 
     def _piece_sent(self, event: events.MessageSent, piece: InstallSnapshot) -> NotableKind | None:
         """Each piece after the first is notable when it sets out, but not when it is repeated."""
-        if not piece.data:
+        has_lost_pieces = event.target in self._context.awaiting_piece and piece.offset > 0
+        if not piece.data or has_lost_pieces:
             return None
         offsets = self._context.piece_offsets
         previous_offset = offsets.get(event.target, 0)

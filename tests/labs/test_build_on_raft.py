@@ -7,6 +7,7 @@ from unittest.mock import Mock
 import nbformat
 import pytest
 from helpers.answers import answer_to
+from helpers.instructions import Reader
 from helpers.mentions import Mentions
 from helpers.notebooks import experiment, names_after
 from helpers.paths import ROOT
@@ -58,13 +59,10 @@ def test_a_command_runs_once_on_each_server_and_again_after_a_restart():
 
 
 def test_steps_show_the_leader_and_then_a_follower_applying_the_command():
-    student = Student(experiment(LAB, 1))
-    assert student.values("visits") == ["1", "1", "1"]
-    student.click("SubmitText", client="C1", text="INCR visits")
-    student.step_until(lambda: "2" in student.values("visits"))
-    assert student.sentence == Mentions("S1 commits … applies")
-    student.step_until(lambda: student.values("visits").count("2") > 1)
-    assert student.sentence == Mentions("learns from S1 … applies")
+    reader = Reader(LAB, "`INCR visits`")
+    assert reader.values("visits") == ["1", "1", "1"]
+    assert " ".join(reader.follow()) == Mentions("S1 commits … applies … learns from S1 … applies")
+    assert reader.values("visits") == ["2", "2", "2"]
 
 
 def test_get_and_set_lose_money_although_raft_is_correct():
@@ -93,17 +91,15 @@ def test_a_crash_during_a_transfer_loses_no_money(after_ms: int):
 
 
 def test_a_transfer_that_only_the_crashed_leader_had_takes_effect_once():
-    student = student_after(2, 3, 4)
-    student.click("SubmitText", client="C1", text="TRANSFER ada bo 500")
-    student.step_until(lambda: not student.view.pending)
-    assert student.sentence == Mentions("C1 … not enough money")
+    student = Reader(LAB, "`TRANSFER ada bo 500`", setup=code_of(2, 3))
+    assert student.follow("its answer")[-1] == Mentions("C1 … not enough money")
     student.click("SubmitText", client="C1", text="TRANSFER ada bo 5")
     student.step_until(lambda: student.view.servers["S1"].log.last_index == 9)
     assert student.sentence == Mentions("S1 appends … TRANSFER ada bo 5")
     assert [server.log.last_index for server in student.view.servers.values()] == [9, 8, 8]
     assert list(student.view.pending) == ["C1"]
     student.click("Crash", server=student.view.leader)
-    student.play_for(1_000)
+    student.follow()
     assert student.values("ada")[1:] == ["55", "55"]
     assert student.values("bo")[1:] == ["145", "145"]
 

@@ -19,7 +19,7 @@ from widgets.play.frame import Frame
 from widgets.view_data.choices import chosen_keys
 from widgets.view_data.shapes import Picture, Space
 from widgets.views.stores.store_columns import WritePace
-from widgets.views.stores.store_picture import Layout, StorePictureLayout
+from widgets.views.stores.store_table import StoreTable
 from widgets.views.stores.stores import StoreKeys
 
 # The number of lines of text that the panel has room for.
@@ -70,7 +70,6 @@ class Stores(ShapesPanel):
         self._visible_keys: list[str] = []
         self._pace = WritePace()
         self._speed = 0.0
-        self._layout: Layout | None = None
 
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
         self._speed = frame.lab.speed if frame.lab.playing else 0.0
@@ -80,16 +79,9 @@ class Stores(ShapesPanel):
         self._stores.follow(view)
         self._pace.follow(view, self._stores)
         is_busy = self._speed > self._pace.readable_speed
-        layout = StorePictureLayout(
-            self._stores,
-            space,
-            self._requested_keys,
-            is_busy=is_busy,
-            previous_layout=self._layout if self._speed > 0 else None,
-        )
-        self._layout = layout.layout
-        self._visible_keys = layout.keys
-        return layout.picture
+        table = StoreTable(self._stores, space, self._requested_keys, is_busy=is_busy)
+        self._visible_keys = table.keys
+        return table.picture
 
     def table(self, view: ClusterView) -> pd.DataFrame:
         cells = store_cells(view, self._visible_keys)

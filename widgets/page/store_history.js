@@ -67,6 +67,7 @@ export class StoreHistory {
       total: allRows.length,
       differing: differing.length,
       top_count: topRows.length,
+      marked: null,
     };
     const { left_out } = this.packed;
     return { ...summary, ...counts, request, is_playing: speed > 0, keys, first, left_out };

@@ -23,8 +23,8 @@ from widgets.views.commands.command_bar import request_state
 from widgets.views.log.log_picture import LogPictureLayout
 from widgets.views.narration.sentences import narrate
 from widgets.views.shapes_svg import shapes_svg
-from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.store_rows import key_row, remark
+from widgets.views.stores.store_table import StoreTable
 from widgets.views.stores.stores import StoreKeys
 
 LONG = "Lorem ipsum " * 170
@@ -83,7 +83,7 @@ def test_every_view_has_the_same_text(value, text):
         "".join(narrations),
         "".join(line_text(view.servers["S1"].log[write.index].command)),
         text_of(LogPictureLayout(view, Space(900, 11, 8))),
-        text_of(StorePictureLayout(stores_of(view), Space(500, 11, 8))),
+        text_of(StoreTable(stores_of(view), Space(500, 11, 8))),
         unescape(cluster.servers["S1"].log._repr_html_()),
     ):
         assert text in content
@@ -104,7 +104,7 @@ def test_long_values_show_where_they_differ(length):
     marks = ["§", "¶", "¤"]
     values = [LONG[:length] + mark + LONG for mark in marks]
     stores = stores_with(*values)
-    picture = text_of(StorePictureLayout(stores, Space(230, 11, 4)))
+    picture = text_of(StoreTable(stores, Space(230, 11, 4)))
     row = key_row("k", stores)
     for mark, number in zip(marks, row["cells"], strict=True):
         value = row["values"][number]
@@ -131,7 +131,7 @@ def test_long_dicts_show_their_differing_fields(change, briefs):
     values = key_row("k", stores)["values"]
     assert ["".join(value["brief_parts"]) for value in values] == briefs
     assert all("Lisbon" in value["detail"] for value in values)
-    texts = StorePictureLayout(stores, Space(500, 11, 8)).picture.texts
+    texts = StoreTable(stores, Space(500, 11, 8)).picture.texts
     assert set(briefs) <= {"".join(part for part, _ in text.parts) for text in texts}
 
 
@@ -173,7 +173,7 @@ def test_the_differing_words_are_bold_in_the_lab_and_in_pictures(old, new, bold_
     stores = stores_with(old, new)
     values = key_row("k", stores)["values"]
     assert [" ".join(value["parts"][1::2]).split() for value in values] == bold_words
-    texts = StorePictureLayout(stores, Space(900, 11, 8)).picture.texts
+    texts = StoreTable(stores, Space(900, 11, 8)).picture.texts
     drawn_words = [part.strip() for text in texts for part, is_bold in text.parts if is_bold]
     assert drawn_words == [word for words in bold_words for word in words]
 
@@ -192,14 +192,14 @@ def test_similar_values_differ_visibly_beside_an_unrelated_one():
     values = [encode_value(cart) for cart in ([], [*CART * 3, "jam"], [*CART * 3, "rum"])]
     stores = stores_with(*values)
     row = key_row("k", stores)
-    picture = text_of(StorePictureLayout(stores, Space(360, 11, 8)))
+    picture = text_of(StoreTable(stores, Space(360, 11, 8)))
     for word, number in zip(["jam", "rum"], row["cells"][1:], strict=True):
         assert word in "".join(row["values"][number]["parts"])[:100]
         assert word in picture
 
 
 def test_a_value_that_all_servers_have_is_not_bold():
-    texts = StorePictureLayout(stores_with("Oslo", "Oslo"), Space(500, 11, 8)).picture.texts
+    texts = StoreTable(stores_with("Oslo", "Oslo"), Space(500, 11, 8)).picture.texts
     assert not any(text.strong for text in texts)
 
 

@@ -33,8 +33,8 @@ from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
 from widgets.views.stores.constants import ALL_EQUAL, NEWEST
 from widgets.views.stores.differing_fields import ABSENT
-from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.store_rows import remark
+from widgets.views.stores.store_table import StoreTable
 from widgets.views.stores.stores import StoreKeys
 from widgets.views.svg import INK
 
@@ -187,7 +187,7 @@ def holders_of(cell: Box, rule: Box, picture: Picture) -> list[str]:
     return names_before or names_above
 
 
-def check_stores(layout: StorePictureLayout, view: ClusterView) -> None:
+def check_stores(layout: StoreTable, view: ClusterView) -> None:
     picture = layout.picture
     servers = list(view.servers.values())
     running_names = [server.id for server in servers if server.alive]
@@ -243,10 +243,10 @@ def test_the_shapes_of_the_stores_agree_with_the_run_and_are_legible(seed):
     for view, space, random in cases(seed):
         stores.follow(view)
         chosen = random.choice([None, None, random.sample(KEYS, 2)])
-        layout = StorePictureLayout(stores, space, chosen)
+        layout = StoreTable(stores, space, chosen)
         check_legible(layout.picture, space)
         check_stores(layout, view)
-        assert layout.picture == StorePictureLayout(followed(view), space, chosen).picture
+        assert layout.picture == StoreTable(followed(view), space, chosen).picture
         if all(server.role is None for server in view.servers.values()):
             assert layout.keys == []
         elif chosen:
@@ -301,7 +301,7 @@ def test_a_chosen_key_is_not_called_absent_while_all_servers_are_down():
     for name in cluster.server_ids:
         cluster.crash(name)
 
-    assert StorePictureLayout(followed(cluster.view), Space(560, 11, 8), ["x"]).keys == []
+    assert StoreTable(followed(cluster.view), Space(560, 11, 8), ["x"]).keys == []
 
 
 def test_copies_are_not_counted_where_a_snapshot_may_hold_one():
@@ -352,7 +352,7 @@ def test_both_painters_paint_every_shape(seed):
     panel = Given(0)
     plot = PanelFigure(panel)
     for view, space, _ in list(cases(seed))[::7]:
-        for layout in (LogPictureLayout(view, space), StorePictureLayout(followed(view), space)):
+        for layout in (LogPictureLayout(view, space), StoreTable(followed(view), space)):
             picture = panel.drawn = layout.picture
             words = list(map(content, picture.texts))
             outlined = sum(bool(box.outline) for box in picture.boxes)
@@ -373,7 +373,7 @@ def test_both_painters_paint_every_shape(seed):
 
 def test_static_pictures_have_only_valid_attribute_names_and_colours():
     for view, space, _ in list(cases(0))[::7]:
-        for layout in (LogPictureLayout(view, space), StorePictureLayout(followed(view), space)):
+        for layout in (LogPictureLayout(view, space), StoreTable(followed(view), space)):
             for shape in ET.fromstring(shapes_svg(layout.picture)).iterfind("{*}g//*"):
                 for name, value in shape.attrib.items():
                     assert fullmatch("[a-z-]+", name)
@@ -385,7 +385,7 @@ def test_a_heading_says_stale_only_if_all_its_servers_are():
     count = 0
     for view in moments(0):
         stores = followed(view)
-        for text in StorePictureLayout(stores, Space(700, 11, 8)).picture.texts:
+        for text in StoreTable(stores, Space(700, 11, 8)).picture.texts:
             if text.words.endswith(" stale"):
                 assert set(servers_named(text.words)) <= set(stores.servers_in("stale"))
                 count += 1
@@ -405,7 +405,7 @@ def test_servers_have_headings_unless_all_differences_are_stacked(
     cluster.client().set("color", "green")
     cluster.client().set("note", value)
     cluster.run_for(500)
-    texts = StorePictureLayout(followed(cluster.view), Space(300, 11, 8)).picture.texts
+    texts = StoreTable(followed(cluster.view), Space(300, 11, 8)).picture.texts
     assert ("key" in [text.words for text in texts]) == has_headings
     assert [text.words for text in texts].count("S3 stale") == (1 if has_headings else 2)
 
@@ -421,7 +421,7 @@ def test_a_long_value_leaves_room_for_other_keys_and_commands():
     client.set("terms", "pay in sixty days " * 30)
     cluster.run_for(200)
 
-    assert len(StorePictureLayout(followed(cluster.view), Space(410, 11, 7)).keys) == 5
+    assert len(StoreTable(followed(cluster.view), Space(410, 11, 7)).keys) == 5
     assert len(LogPictureLayout(cluster.view, Space(410, 11, 4)).listed_lines) > 1
     assert "1 committed entry" in remark(followed(cluster.view))  # not the log's lag
 
@@ -432,7 +432,7 @@ def test_a_key_that_does_not_fit_does_not_keep_out_smaller_ones():
         cluster.client().set(key, 1)
     cluster.run_for(200)
 
-    assert StorePictureLayout(followed(cluster.view), Space(410, 11, 4)).keys == ["a", "b"]
+    assert StoreTable(followed(cluster.view), Space(410, 11, 4)).keys == ["a", "b"]
 
 
 @pytest.mark.parametrize("separator", "/:-_")
@@ -452,7 +452,7 @@ def test_a_busy_picture_does_not_say_that_a_key_agrees_while_a_follower_lacks_it
     client.set("lock", "held")
     cluster.run_for(500)
     client.set("lock", "free")  # Only the leader and the stale server have this value now.
-    layout = StorePictureLayout(followed(cluster.view), Space(300, 11, 20), is_busy=True)
+    layout = StoreTable(followed(cluster.view), Space(300, 11, 20), is_busy=True)
     words = [text.words for text in layout.picture.texts]
     assert words[words.index("lock") :][:3] == ["lock", "free", NEWEST]
     assert words[words.index("city") :][:3] == ["city", "Oslo", f"({ALL_EQUAL})"]

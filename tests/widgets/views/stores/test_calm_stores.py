@@ -11,7 +11,7 @@ from widgets.figures.panels import PanelFigure
 from widgets.play.frame import Frame, LabState
 from widgets.view_data.shapes import Space
 from widgets.views.stores.kv_table import FIRST_REQUEST, KvTable
-from widgets.views.stores.store_picture import StorePictureLayout
+from widgets.views.stores.store_table import StoreTable
 from widgets.views.stores.stores import StoreKeys
 
 FRAME_MS = 100
@@ -159,7 +159,7 @@ def test_a_single_write_moves_no_row_of_a_playing_plot_and_hides_no_server_in_si
         cluster.run_for(5)
         stores.follow(cluster.view)
         space = Space(width, 11, 12)
-        picture = StorePictureLayout(stores, space, previous_layout="no difference").picture
+        picture = StoreTable(stores, space, previous_layout="no difference").picture
         rules.add(tuple(box.top for box in picture.boxes if box.fill == "line"))
         text = " ".join(text.words for text in picture.texts)
         assert "lag" in text or all(name in text for name in cluster.server_ids)
@@ -174,5 +174,5 @@ def test_a_passing_lag_gets_no_column_in_which_a_bold_value_would_wrap():
     stores = StoreKeys()
     stores.follow(cluster.view)
     for width in range(220, 320, 4):
-        layout = StorePictureLayout(stores, Space(width, 11, 12), previous_layout="no difference")
+        layout = StoreTable(stores, Space(width, 11, 12), previous_layout="no difference")
         assert "Johannesburg" in [text.words + text.strong for text in layout.picture.texts], width

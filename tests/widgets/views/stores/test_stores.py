@@ -13,8 +13,8 @@ from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
 from widgets.view_data.shapes import Space
 from widgets.views.stores.constants import ALL_EQUAL
-from widgets.views.stores.store_picture import StorePictureLayout
 from widgets.views.stores.store_rows import key_row, remark
+from widgets.views.stores.store_table import StoreTable
 from widgets.views.stores.stores import Standing, StoreKeys, most_advanced
 
 
@@ -22,7 +22,7 @@ def test_a_small_picture_has_the_keys_that_differ_and_then_those_written_last():
     keys = StoreKeys()
     keys.follow(two_leaders().view)
     assert keys.differing == ["balance", "color", "mykey"]
-    assert set(StorePictureLayout(keys, Space(400, 11, 5)).keys) == {
+    assert set(StoreTable(keys, Space(400, 11, 5)).keys) == {
         *keys.differing,
         "city",
         "name",
@@ -127,7 +127,7 @@ def test_a_difference_that_lag_does_not_explain_is_divergence():
         assert {name, keys.reference.id} <= set(keys.servers_in("diverged"))
         assert name != keys.reference.id
         assert keys.servers_in("stale") == [isolated.id]
-        assert StorePictureLayout(keys, Space(400, 11, 1)).keys == ["order-3"]
+        assert StoreTable(keys, Space(400, 11, 1)).keys == ["order-3"]
         assert followed(wrong, "seat").standings == keys.standings
 
 
@@ -231,7 +231,7 @@ def test_values_line_up_and_only_those_that_differ_are_shaded():
     cluster.client().set("city", "Berlin")
     cluster.run_for(200)
 
-    picture = StorePictureLayout(followed(cluster.view), Space(500, 11, 20)).picture
+    picture = StoreTable(followed(cluster.view), Space(500, 11, 20)).picture
     texts = {text.words + text.strong: text for text in picture.texts}
     assert texts["new"].x == texts["Berlin"].x < texts["old"].x == texts["not set"].x
     assert [box.hover for box in picture.boxes if box.fill == "shade"] == ["old", "not set"]
@@ -247,7 +247,7 @@ def stores_of(*stores: dict[str, str]) -> StoreKeys:
 
 
 def text_of(keys: StoreKeys, space: Space) -> str:
-    return " ".join(text.words for text in StorePictureLayout(keys, space).picture.texts)
+    return " ".join(text.words for text in StoreTable(keys, space).picture.texts)
 
 
 @pytest.mark.parametrize(
@@ -275,7 +275,7 @@ def test_a_value_is_marked_as_equal_only_if_it_spans_several_columns():
 def test_a_wide_picture_of_a_set_height_fills_both_of_its_tables():
     store = {f"key-{number}": "1" for number in range(40)}
     narrow, wide = (
-        StorePictureLayout(stores_of(store, store), Space(width, 11, 8, height_px=200))
+        StoreTable(stores_of(store, store), Space(width, 11, 8, height_px=200))
         for width in (450, 900)
     )
     assert len(wide.keys) == 2 * len(narrow.keys)
@@ -296,7 +296,7 @@ def test_a_difference_that_does_not_fit_keeps_out_keys_that_agree_but_not_other_
     cluster.run_for(200)
     view = with_wrong_value(cluster.view, first, "a")
     view = with_wrong_value(view, second, long_key)
-    assert StorePictureLayout(followed(view), Space(400, 11, 4)).keys == ["a", "c"]
+    assert StoreTable(followed(view), Space(400, 11, 4)).keys == ["a", "c"]
 
 
 def test_the_remark_names_the_servers_that_are_down():

@@ -11,7 +11,7 @@ from raftcore._support.persistent_map import Map
 from raftcore.statemachine.display_text import key_text
 from raftcore.vocabulary.values import encode_value
 from widgets.view_data.shapes import Box, Picture, Space
-from widgets.views.stores.store_picture import StorePictureLayout
+from widgets.views.stores.store_table import StoreTable
 from widgets.views.stores.stores import StoreKeys
 
 
@@ -41,9 +41,9 @@ def test_a_key_is_whole_and_its_values_are_true_and_look_different(seed: int):
         stores = StoreKeys()
         stores.follow(cluster_view(*servers))
         space = Space(random.randint(230, 760), 11, random.randint(4, 14))
-        layout = StorePictureLayout(stores, space)
+        layout = StoreTable(stores, space)
         if key not in layout.keys:
-            layout = StorePictureLayout(stores, space, [key])
+            layout = StoreTable(stores, space, [key])
         picture = layout.picture
         cells = [box for box in picture.boxes if box.hover not in ("", "1") or box.hover in values]
         texts = [text for box in cells if (text := text_in(box, picture))]

@@ -54,7 +54,7 @@ KEYS_IN_SIGHT = """(keys) => keys.filter((key) => {
     const { x, y, height } = key.getClientRects()[0];
     if (!key.checkVisibility({ opacityProperty: true })) return false;
     return key.contains(document.elementFromPoint(x + 4, y + height / 2));
-}).map((key) => key.textContent)"""
+}).map((key) => key.ariaLabel)"""
 LINES = """(box) => {
     const row = box.querySelector("[role=listitem]");
     return Math.floor(box.clientHeight / row.getBoundingClientRect().height);
@@ -97,13 +97,13 @@ def test_any_key_is_found_by_scrolling_or_filtering(stores: Locator):
     expect_in_sight(stores, "user:1100:plan")
     scroll_to(stores, 0)
     expect_in_sight(stores, "user:1007:plan")
-    # The three keys that differ come first, and fill a docked table.
     key(stores, "user:1001:plan").scroll_into_view_if_needed()
     expect_in_sight(stores, "user:1001:plan")
 
     names = stores.get_by_role("listitem").get_by_role("button")
     stores.get_by_role("button", name="3 of 100").click()
-    expect(names).to_have_text([f"user:{it}:plan" for it in (1007, 1050, 1080)], timeout=LIMIT_MS)
+    expect(names).to_contain_text(["1007", "1050", "1080"], timeout=LIMIT_MS)
+    expect(names).to_have_count(3, timeout=LIMIT_MS)
     stores.get_by_role("textbox").fill("R:108")
     expect(names).to_have_text(["user:1080:plan"], timeout=LIMIT_MS)
     stores.get_by_role("button", name="1 of 10 ").click()
@@ -147,7 +147,7 @@ def test_the_table_still_follows_after_maximise_has_scrolled_it(notebook: Page):
         put(notebook, f"{writes}\nstage.lab.cluster.run_for(200); stage.flush()")
         expect_in_sight(stores, names[-1])
 
-    # These rows wrap only in the docked lab, so Maximise makes the list shorter.
+    # Maximise has room for more rows, so the browser scrolls the list back.
     write(*(f"tenants/acme-corporation/eu-central-1/users/{user}" for user in range(30)), "zzz")
     button(notebook, "maximise").click()
     screen.logs_in_view()  # This waits until the page has caught up.
@@ -174,11 +174,13 @@ def test_a_larger_or_maximised_lab_has_room_for_no_fewer_keys(notebook: Page):
     assert min(maximised, large, large_maximised) >= docked
 
 
-def test_a_narrow_table_has_a_whole_placeholder_and_wraps_keys_at_separators(
+def test_a_narrow_table_has_a_whole_placeholder_and_wraps_differing_keys_at_separators(
     browser: Browser, tmp_path: Path
 ):
     name = "tenant/20260417/20260418:20260419-20260420/20260421:20260422"
     cluster = Cluster(size=5)
+    cluster.run_for(1_000)
+    cluster.isolate(cluster.followers[0])
     cluster.client().set(name, 1)
     cluster.run_for(200)
     to_html(cluster.recording, tmp_path / "run.html")

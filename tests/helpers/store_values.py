@@ -5,12 +5,14 @@ import re
 from itertools import permutations
 from random import Random
 
-from raftcore.statemachine.display_text import value_text
+from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.vocabulary.values import decode_value, encode_value
 
 WORDS = ["sensor", "room11", "Kaffee", "WAREHOUSE", "ill", "user@example.org", "shipped-28"]
 WIDE_WORDS = ["東京", "晴れのち曇り", "コーヒー", "山田\u3000太郎", "🚀", "🍎🍐"]
 LONG_WORDS = ["Donaudampfschifffahrtsgesellschaft", "3f2a9c7e41d08b5566aa90c1e7d2f4b8"]
+SHORT_KEY_LENGTH = 5
+ABSENT_TEXTS = ("not set", "–")
 NUMBER = r"(?<![\w.-])-?\d+(?:\.\d+)?"
 
 
@@ -51,6 +53,16 @@ def random_versions(random: Random, count: int) -> list[object]:
     ]
 
 
+def shows_key(text: str, pattern: str, key: str, *, is_whole: bool) -> bool:
+    """Whether the text is the key, alone or in the pattern that stands above all keys."""
+    label = key_text(key, None)
+    texts = [text, pattern.replace("…", text.removeprefix("…")), pattern.replace("…", text)]
+    is_short = len(label) <= SHORT_KEY_LENGTH
+    return label in texts or (
+        not (is_whole or is_short) and any(_is_excerpt(it, label) for it in texts)
+    )
+
+
 def shows_value(text: str, value: str) -> bool:
     """Whether the text is the encoded value or its fields, with "…" wherever some is left out.
 
@@ -62,8 +74,10 @@ def shows_value(text: str, value: str) -> bool:
         return not is_list or set(re.findall(NUMBER, text)) <= set(re.findall(NUMBER, whole))
     # Differing fields may come in any order, and one that the value lacks is named too.
     own_text = re.sub(r"[^\s,]+: not set", "", text).replace(", , ", ", ").strip(", ")
-    orders = permutations(_fields_of(value))
-    return any(_is_excerpt(own_text, ", ".join(fields)) for fields in orders)
+    orders = [", ".join(fields) for fields in permutations(_fields_of(value))]
+    # Only the first column may have the name of the field that differs.
+    nameless_orders = [order.partition(": ")[2] for order in orders]
+    return any(_is_excerpt(own_text, order) for order in [*orders, *nameless_orders])
 
 
 def _is_excerpt(text: str, whole: str) -> bool:

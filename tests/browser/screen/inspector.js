@@ -367,20 +367,20 @@ function readStoreHeadings(stores) {
   }));
 }
 
-/** A cell belongs to the headings above it. Where those are hidden, it belongs to all. */
+/** A cell belongs to the headings above it, unless it names its own servers. */
 function readStoreCell(cell, headings) {
   const [holders, value] = cell.children;
   const { left, right } = cell.getBoundingClientRect();
   const isAbove = ({ box }) => hasArea(intersect(box, { ...box.toJSON(), left, right }));
-  const hasHeadings = cell.closest("[data-stacked]") === null;
-  const ownHeadings = hasHeadings ? headings.filter(isAbove) : headings;
-  const isStacked = holders.textContent !== "";
   return {
     value: value.textContent,
     boldText: [...value.querySelectorAll("b")].map((part) => part.textContent).join(""),
-    left: Math.round((isStacked ? value : cell).getBoundingClientRect().left),
+    left: Math.round(left),
     holders: holders.textContent,
-    headings: ownHeadings.map(({ text }) => text).join(" "),
+    headings: headings
+      .filter(isAbove)
+      .map(({ text }) => text)
+      .join(" "),
     isCut:
       value.scrollHeight > cell.clientHeight + 4 * TOLERANCE_PX ||
       cell.scrollHeight > cell.clientHeight + 4 * TOLERANCE_PX ||
@@ -400,6 +400,7 @@ function readKeys(stores) {
     key: row.dataset.key,
     window: storeRows(stores)[0].dataset.key,
     label: row.querySelector("[role=button]").textContent,
+    pattern: stores.querySelector(".rl-key-columns > small").title,
     cells: [...row.lastElementChild.children].map((cell) => readStoreCell(cell, headings)),
   }));
 }
@@ -453,13 +454,6 @@ async function readStores(stores) {
   const airLines = Math.round(airPx / linePx);
   return {
     headings: readStoreHeadings(stores).map(({ text }) => text),
-    hasHeadings: stores
-      .querySelector(".rl-key-columns .rl-values")
-      .checkVisibility({ visibilityProperty: true }),
-    hasColumns: storeRows(stores).some((row) =>
-      row.matches(":has(.rl-values > * + * > small:first-child:empty)"),
-    ),
-    isStacked: stores.querySelector("[data-key] small:first-child:not(:empty)") !== null,
     keysInSight,
     linesInSight: [...rowLines, ...wrappedLines, spareLines, airLines].reduce(
       (sum, count) => sum + count,

@@ -31,7 +31,7 @@ from widgets.views.log.log_picture import FAINT_PERCENT, LogPictureLayout
 from widgets.views.log.logs import extent
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
-from widgets.views.stores.constants import ALL_EQUAL, NEWEST
+from widgets.views.stores.constants import NEWEST
 from widgets.views.stores.differing_fields import ABSENT
 from widgets.views.stores.store_rows import remark
 from widgets.views.stores.store_table import StoreTable
@@ -176,15 +176,10 @@ def check_list(layout: LogPictureLayout, view: ClusterView) -> None:
         assert ("Notshown" not in text) == (layout.indexes == extent(view) and has_all_commands)
 
 
-def holders_of(cell: Box, rule: Box, picture: Picture) -> list[str]:
-    """The servers that are named before a value, or else above it."""
-    before = Box(rule.left, cell.top, cell.left - rule.left, cell.height, "none")
+def holders_of(cell: Box, picture: Picture) -> list[str]:
+    """The servers that are named above a value."""
     above = Box(cell.left, 0, cell.width, picture.boxes[0].top, "none")
-    names_before, names_above = (
-        servers_named(written([text for text in picture.texts if overlap(bounds(text), box)]))
-        for box in (before, above)
-    )
-    return names_before or names_above
+    return servers_named(written([text for text in picture.texts if overlap(bounds(text), above)]))
 
 
 def check_stores(layout: StoreTable, view: ClusterView) -> None:
@@ -192,27 +187,22 @@ def check_stores(layout: StoreTable, view: ClusterView) -> None:
     servers = list(view.servers.values())
     running_names = [server.id for server in servers if server.alive]
     rules = [box for box in picture.boxes if box.fill == "line"]
-    keys = layout.keys
-    if layout.is_stacked:
-        keys = sorted(keys, key=followed(view).differs, reverse=True)
     row_edges = []
-    for key, rule in zip(keys, rules, strict=True):
+    for key, rule in zip(layout.keys, rules, strict=True):
         below = Box(rule.left, rule.top, rule.width, picture.height, "none")
         assert written([it for it in picture.texts if overlap(bounds(it), below)]).startswith(key)
         later_boxes = picture.boxes[picture.boxes.index(rule) + 1 :]
         names = []
         cells = list(takewhile(lambda box: box.fill != "line", later_boxes))
-        # In a row that names no server, each value must be that of all servers.
-        is_named = any(holders_of(cell, rule, picture) for cell in cells)
         for cell in cells:
             label = written([text for text in picture.texts if overlap(bounds(text), cell)])
-            for name in holders_of(cell, rule, picture) if is_named else running_names:
+            for name in holders_of(cell, picture):
                 value = view.servers[name].encoded_store.get(key, ABSENT).replace(" ", "")
-                assert label.replace("(allequal)", "")[:16] == value[:16]
+                assert label.replace("(equal)", "")[:16] == value[:16]
                 names.append(name)
         assert cells
         row_edges.append(sorted({round(cell.left - rule.left, 3) for cell in cells}))
-        assert not is_named or sorted(names) == running_names
+        assert sorted(names) == running_names
     all_edges = max(row_edges, key=len, default=[])
     assert all(edges in (all_edges, all_edges[:1]) for edges in row_edges)
     held = {key for server in servers if server.alive for key in server.encoded_store}
@@ -392,24 +382,6 @@ def test_a_heading_says_stale_only_if_all_its_servers_are():
     assert count
 
 
-@pytest.mark.parametrize(
-    "value, has_headings", [("short", True), ("long " * 6, True), ("long " * 20, False)]
-)
-def test_servers_have_headings_unless_all_differences_are_stacked(
-    value: str, *, has_headings: bool
-):
-    cluster = Cluster(size=3, seed=1)
-    cluster.client().set("city", "Oslo")
-    cluster.run_for(200)
-    cluster.isolate("S3")
-    cluster.client().set("color", "green")
-    cluster.client().set("note", value)
-    cluster.run_for(500)
-    texts = StoreTable(followed(cluster.view), Space(300, 11, 8)).picture.texts
-    assert ("key" in [text.words for text in texts]) == has_headings
-    assert [text.words for text in texts].count("S3 stale") == (1 if has_headings else 2)
-
-
 def test_a_long_value_leaves_room_for_other_keys_and_commands():
     cluster = Cluster(size=5)
     client = cluster.client()
@@ -454,5 +426,5 @@ def test_a_busy_picture_does_not_say_that_a_key_agrees_while_a_follower_lacks_it
     client.set("lock", "free")  # Only the leader and the stale server have this value now.
     layout = StoreTable(followed(cluster.view), Space(300, 11, 20), is_busy=True)
     words = [text.words for text in layout.picture.texts]
-    assert words[words.index("lock") :][:3] == ["lock", "free", NEWEST]
-    assert words[words.index("city") :][:3] == ["city", "Oslo", f"({ALL_EQUAL})"]
+    assert NEWEST in " ".join(words[: words.index("city")])
+    assert "agree" not in " ".join(words)

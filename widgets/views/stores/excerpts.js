@@ -15,6 +15,7 @@ const LONGEST_DIFFERENCE = 100;
 /** The name of a field in a record's brief, or the mark for its equal fields (differing_fields.py). */
 const FIELD_EDGE = /((?:^|, )[^\s:,"]+: |, …$)/;
 const FIELD_NAME = /^[^\s:,"]+: $/;
+const PUNCTUATION = /^[ ",/:[\]{}]{1,3}/;
 const WORD_START = /(?<=[ /:_=&]|\w-)\S|[\u2e80-\ud7ff]/gu;
 
 /**
@@ -58,17 +59,22 @@ function excerptOf(parts, context) {
   return excerpt;
 }
 
-/** @param {string} text @param {number} context @param {boolean} precedesDifference */
+/**
+ * A number that touched an ellipsis would seem to be cut, so its separator stays.
+ * @param {string} text @param {number} context @param {boolean} precedesDifference
+ */
 function shortenShared(text, context, precedesDifference) {
   const pieces = text.split(FIELD_EDGE);
   const shortPieces = pieces.map((piece, place) => {
     if (place % 2) return piece;
     const starts = [0, ...[...piece.matchAll(WORD_START)].map(({ index }) => index)];
-    const headEnd = starts.findLast((start) => start <= context / 2) ?? 0;
+    const punctuation = piece.match(PUNCTUATION)?.[0] ?? "";
+    const headEnd = starts.findLast((start) => start <= context / 2) || punctuation.length;
     let tailStart = piece.length;
     if (precedesDifference && place === pieces.length - 1) {
       const latest = Math.max(0, piece.length - context);
       tailStart = starts.findLast((it) => it <= latest && it >= latest - LONGEST_WORD) ?? latest;
+      if (/^\D-?\d/.test(piece.slice(tailStart - 1))) tailStart -= 1;
     }
     if (tailStart - headEnd <= 2) return piece; // An ellipsis would be no shorter.
     return piece.slice(0, headEnd) + sliceOf(piece, tailStart, piece.length);

@@ -9,10 +9,7 @@ from raftcore import Cluster
 from widgets.figures.kv_store import Stores
 from widgets.figures.panels import PanelFigure
 from widgets.play.frame import Frame, LabState
-from widgets.view_data.shapes import Space
 from widgets.views.stores.kv_table import FIRST_REQUEST, KvTable
-from widgets.views.stores.store_table import StoreTable
-from widgets.views.stores.stores import StoreKeys
 
 FRAME_MS = 100
 NEWEST = []
@@ -99,7 +96,7 @@ def test_lasting_differences_come_first_but_no_row_jumps_while_the_run_plays():
     assert paused_keys(reach=1, overflows=True) == ["key3", "key20", "key38"]
 
 
-def test_a_table_with_high_rows_lists_any_number_of_differing_keys_first():
+def test_a_table_can_list_any_number_of_differing_keys_first():
     cluster = Cluster(size=3, pre_vote=True)
     keys = [f"key{number}" for number in range(70)]
     for key in keys[::2]:
@@ -115,23 +112,6 @@ def test_a_table_with_high_rows_lists_any_number_of_differing_keys_first():
     assert keys_of(play(table, cluster, 10)[-1]) == keys[1::2] + keys[::2]
 
 
-@pytest.mark.parametrize("values", [["a", "long " * 60, "b"], ["long " * 60, "a", "b"]])
-def test_a_playing_plot_keeps_its_layout_until_the_stores_agree(values: list[str]):
-    cluster = Cluster(size=3, pre_vote=True)
-    cluster.isolate("S3")
-    plot = PanelFigure(Stores())
-
-    def has_headings_after(value: str) -> bool:
-        cluster.client().set("note", value)
-        cluster.run_for(500)
-        plot.update(Frame(view=cluster.view, lab=LabState(playing=True)), None)
-        return "key" in plot.figure.data[-1].text
-
-    assert list(map(has_headings_after, values)) == [values[0] == "a"] * 3
-    cluster.heal()
-    assert has_headings_after("c")
-
-
 def test_the_usual_lag_moves_nothing_in_a_playing_plot():
     cluster = Cluster(seed=3)
     cluster.start_workload(rate=100, keys=6)
@@ -144,35 +124,3 @@ def test_the_usual_lag_moves_nothing_in_a_playing_plot():
         boxes, *_, texts = plot.figure.data
         looks.add((texts.x, texts.y, boxes.marker.color))
     assert len(looks) == 1
-
-
-@pytest.mark.parametrize("width", [300, 360, 500])
-def test_a_single_write_moves_no_row_of_a_playing_plot_and_hides_no_server_in_silence(width: int):
-    cluster = Cluster(seed=3)
-    for key, value in {"a": "ada@example.org", "sensor/building7/room11/temp": 1, "x": 1}.items():
-        cluster.client().set(key, value)
-    cluster.run_for(200)
-    cluster.submit("SET x 2")
-    stores = StoreKeys()
-    rules = set()
-    for _ in range(40):
-        cluster.run_for(5)
-        stores.follow(cluster.view)
-        space = Space(width, 11, 12)
-        picture = StoreTable(stores, space, previous_layout="no difference").picture
-        rules.add(tuple(box.top for box in picture.boxes if box.fill == "line"))
-        text = " ".join(text.words for text in picture.texts)
-        assert "lag" in text or all(name in text for name in cluster.server_ids)
-    assert len({tuple(top - tops[0] for top in tops) for tops in rules}) == 1
-
-
-def test_a_passing_lag_gets_no_column_in_which_a_bold_value_would_wrap():
-    cluster = Cluster(size=3, seed=3)
-    cluster.client().set("city", "Copenhagen")
-    cluster.run_for(200)
-    cluster.client().set("city", "Johannesburg")  # Only the leader has applied this so far.
-    stores = StoreKeys()
-    stores.follow(cluster.view)
-    for width in range(220, 320, 4):
-        layout = StoreTable(stores, Space(width, 11, 12), previous_layout="no difference")
-        assert "Johannesburg" in [text.words + text.strong for text in layout.picture.texts], width

@@ -1,9 +1,11 @@
 """kvStore follows the key that changed last, slowly enough to be read."""
 
 import pytest
+from msgspec.structs import replace
 
 from raftcore import Cluster
 from widgets.play.frame import Frame, LabState
+from widgets.views.narration.narration import narration_of
 from widgets.views.stores import kv_table
 
 
@@ -37,4 +39,33 @@ def test_a_loop_that_also_updates_old_keys_shows_its_new_ones(old_keys: list[str
     followed_keys = [followed_after_writing(f"job{number}", *old_keys) for number in range(20)]
     assert followed_keys[2:] == [f"job{number}" for number in range(2, 20)]
     assert followed_after_writing("count") == "count"
+    table.close()
+
+
+@pytest.mark.parametrize("command", ["SET key3 new", "GET key3", "CAS key3 old new"])
+def test_a_step_about_a_command_shows_and_marks_its_key(command: str):
+    cluster = Cluster(size=3, seed=2)
+    for number in range(30):
+        cluster.client().set(f"key{number}", "old")
+    cluster.run_for(200)
+    start = len(cluster.trace)
+    cluster.submit(command)
+    cluster.run_for(200)
+    trace = cluster.trace
+    table = kv_table.KvTable()
+    marked_count = 0
+    for position in range(start + 1, len(trace)):
+        if trace[position].at_ms == trace[position - 1].at_ms:
+            continue
+        frame = Frame(view=trace.view_after(position), trace=trace, position=position)
+        sentence = narration_of(frame).text
+        state = table.view_state(frame)
+        if "key3" in sentence or "commits it" in sentence:
+            assert state["marked"] == state["latest"] == "key3", sentence
+            assert "key3" in [row["key"] for row in state["keys"]]
+            marked_count += 1
+        elif "heartbeat" in sentence:
+            assert state["marked"] is None, sentence
+        assert table.view_state(replace(frame, lab=LabState(playing=True)))["marked"] is None
+    assert marked_count >= 2
     table.close()

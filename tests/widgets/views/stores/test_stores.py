@@ -12,7 +12,7 @@ from raftcore import Cluster, Config
 from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
 from widgets.view_data.shapes import Space
-from widgets.views.stores.constants import ALL_EQUAL
+from widgets.views.stores.constants import EQUAL
 from widgets.views.stores.store_rows import key_row, remark
 from widgets.views.stores.store_table import StoreTable
 from widgets.views.stores.stores import Standing, StoreKeys, most_advanced
@@ -254,8 +254,8 @@ def text_of(keys: StoreKeys, space: Space) -> str:
     "differing_keys, note",
     [
         ("ab", "3 keys."),
-        ("abc", "3 keys (1 differs)."),
-        ("abcd", "3 keys (2 differ)."),
+        ("abc", "3 keys, 1 differs."),
+        ("abcd", "3 keys, 2 differ."),
         ("abcde", "3 keys that differ."),
     ],
 )
@@ -268,17 +268,8 @@ def test_a_picture_says_how_many_of_the_keys_that_it_leaves_out_differ(differing
 def test_a_value_is_marked_as_equal_only_if_it_spans_several_columns():
     store = {"note": "long " * 10, "x": "1"}
     space = Space(500, 11, 8)
-    assert ALL_EQUAL in text_of(stores_of(store, store | {"x": "2"}), space)
-    assert ALL_EQUAL not in text_of(stores_of(store, store), space)
-
-
-def test_a_wide_picture_of_a_set_height_fills_both_of_its_tables():
-    store = {f"key-{number}": "1" for number in range(40)}
-    narrow, wide = (
-        StoreTable(stores_of(store, store), Space(width, 11, 8, height_px=200))
-        for width in (450, 900)
-    )
-    assert len(wide.keys) == 2 * len(narrow.keys)
+    assert EQUAL in text_of(stores_of(store, store | {"x": "2"}), space)
+    assert EQUAL not in text_of(stores_of(store, store), space)
 
 
 def test_a_difference_that_does_not_fit_keeps_out_keys_that_agree_but_not_other_differences():

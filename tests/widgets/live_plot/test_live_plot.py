@@ -286,7 +286,7 @@ def test_a_snapshot_the_end_of_a_short_log_and_the_hidden_keys_are_shown(cluster
     cluster.take_snapshot(cluster.view.leader)
     cluster.run_for(100)
     plot = resized(LivePlot(cluster), 650)
-    facts = ("snapshot to 15", "SET k11 ", "12 of 13 keys", "5 keys (4 differ)")
+    facts = ("snapshot to 15", "SET k11 ", "12 of 13 keys", "5 keys, 4 differ")
     assert all(fact in texts(plot) for fact in facts)
 
 

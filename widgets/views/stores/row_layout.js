@@ -128,7 +128,9 @@ class DifferingRow {
       const width = plan.widthOf(start + 1, end + 1);
       const cell = { ...this.cellOf(value, parts, width), span: end - start };
       const words = cell.parts.join("").match(WORD) ?? [];
-      const splitsWord = cell.lines > 1 && words.some((word) => plan.measure(["", word]) > width);
+      const isTooWide = (/** @type {string} */ word) =>
+        plan.measure(cell.parts.length > 1 ? ["", word] : [word]) > width;
+      const splitsWord = cell.lines > 1 && words.some(isTooWide);
       return splitsWord ? { ...cell, lines: Infinity } : cell;
     });
   }

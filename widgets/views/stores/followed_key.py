@@ -3,6 +3,7 @@
 from raftcore.facts.logs import holds
 from raftcore.vocabulary.commands import Command, Get, KeyCommand
 from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.membership import Configuration
 from widgets.play.frame import Frame
 from widgets.views.narration.narration import narration_of
 from widgets.views.narration.sentences.moment import Moment
@@ -38,7 +39,7 @@ def key_of_step(frame: Frame) -> str | None:
     return command.key if isinstance(command, KeyCommand) else None
 
 
-def _narrated_command(frame: Frame) -> Command | None:
+def _narrated_command(frame: Frame) -> Command | Configuration | None:
     """The command of the sentence's entry, or else that of the client which it names."""
     narration = narration_of(frame)
     if narration.entry:

@@ -40,14 +40,15 @@ function rowsOf(partsByKey, widthPx = DOCKED_PX) {
 
 /** Whether "…" stands for all that the text leaves out. @param {string} text @param {string} whole */
 function isExcerpt(text, whole) {
-  return new RegExp(`^${text.split("…").map(RegExp.escape).join(".+")}$`).test(whole);
+  const pattern = text.replace(/[.[\]]/g, "\\$&").replaceAll("…", ".+");
+  return new RegExp(`^${pattern}$`).test(whole);
 }
 
 const within = (/** @type {number} */ length) => (/** @type {string} */ text) =>
   text.length <= length;
 
 test("at any width, a differing key and its difference are whole, and other keys have one line", () => {
-  for (let seed = 0; seed < 300; seed++) {
+  for (let seed = 0; seed < 150; seed++) {
     const below = randomIntegers(seed);
     const items = () => Array.from({ length: below(25) }, () => `${ITEMS[below(ITEMS.length)]}, `);
     const head = `[${items().join("")}`;

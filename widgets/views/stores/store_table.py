@@ -200,9 +200,9 @@ class StoreTable:
 
     def _draw(self, rows: list[Row]) -> Picture:
         space = self._space
-        headings = list(self._headings())
+        headings = list(self._headings()) if rows else []
         shapes: list[Shape] = [*headings]
-        top = max(text.y for text in headings) + space.line_px / 2
+        top = max((text.y + space.line_px / 2 for text in headings), default=0.0)
         for row in sorted(rows, key=lambda row: natural_sort_key(row.key)):
             shapes += self._row_shapes(row, top)
             top += row.line_count * space.line_px

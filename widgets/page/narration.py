@@ -3,12 +3,14 @@
 from typing import Any
 
 from raftcore.trace.run import Run
+from widgets.page.steps import step_states
 from widgets.play.frame import Frame
 from widgets.play.notable_events import STEP_ONLY_KINDS, NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.thinning import thinned
 from widgets.views.narration.narration import narration_of, narration_span_ms, stays_until_next
 from widgets.views.narration.sentences import beginning
+from widgets.views.subject import subject_of
 
 MAX_SENTENCES = 1_000
 """The sentences of a longer run are thinned out."""
@@ -17,7 +19,7 @@ MAX_SENTENCES = 1_000
 def narrations_of(
     run: Run, notable_events: NotableEvents, check_report: CheckReport
 ) -> list[dict[str, Any]]:
-    """The sentences, each with its times and the servers and log entry that it is about."""
+    """The sentences, each with its times and with what it is about."""
     events = sorted(notable_events.all(), key=lambda event: event.position)
     thinned_events = thinned(
         events, MAX_SENTENCES, lambda event: event.at_ms, lambda event: {event.kind: event.at_ms}
@@ -30,10 +32,10 @@ def narrations_of(
         times_ms.add(cause.at_ms)
         step_only_times_ms.discard(cause.at_ms)
     frames = (frame_at(run, at_ms, check_report) for at_ms in sorted(times_ms))
-    narrations = [(frame.view, narration_of(frame)) for frame in frames]
+    narrations = [(frame.view, narration_of(frame), subject_of(frame)) for frame in frames]
     initial_view = run.trace.view_at(0)
     sentences = []
-    for view, narration in [(initial_view, beginning(initial_view)), *narrations]:
+    for view, narration, subject in [(initial_view, beginning(initial_view), None), *narrations]:
         stays = stays_until_next(narration, view)
         sentence = {
             "at_ms": view.at_ms,
@@ -42,6 +44,7 @@ def narrations_of(
             "servers": list(narration.servers),
             "entry": narration.entry,
             "step_only": view.at_ms in step_only_times_ms,
+            "subject": step_states(view, subject),
         }
         sentences.append(sentence)
     return sentences

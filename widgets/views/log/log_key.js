@@ -53,7 +53,9 @@ export class LogKey {
     }
     setAttributes(this.line, { "data-beside-slider": isScrolling });
     setAttributes(this.marks, { title: explanation, hidden: !parts.length });
-    const shownParts = key.filter((part) => parts.includes(part));
+    const shownParts = key
+      .filter((part) => parts.includes(part))
+      .map((part) => (layout.hasTicks ? part.replace("●", "✓") : part));
     reconcile(this.marks, shownParts, String, makePart);
     setAttributes(this.omission, { text: omission, hidden: !omission });
   }

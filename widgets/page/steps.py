@@ -25,6 +25,6 @@ def story_step_states(run: Run, step: StepState) -> dict[str, Any]:
     at_ms = step["at_ms"]
     frame = Frame(view=trace.view_at(at_ms), trace=trace, position=trace.position_at(at_ms))
     if step["hide_fates"]:
-        frame = replace(frame, view=without_fates(frame.view))
+        frame = replace(frame, view=without_fates(frame.view), hides_fates=True)
     caption = Narration(step["caption"], tuple(step["servers"]), entry=step["entry"])
     return step_states(frame.view, caption_subject(frame, caption))

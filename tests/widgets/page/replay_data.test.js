@@ -30,7 +30,7 @@ test("a moment has the latest narration before it, and the next and previous are
     entry: 0,
     step_only: at_ms === 10,
   }));
-  const empty = { n: [], at: [], kind: [], message: [], durations: [] };
+  const empty = { id: [], n: [], at: [], kind: [], message: [], durations: [] };
   const run = /** @type {any} */ ({
     narrations,
     at: [],

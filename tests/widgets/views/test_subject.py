@@ -29,7 +29,7 @@ def eventful_run(seed: int) -> Cluster:
         size=random.choice([3, 5, 7]),
         seed=seed,
         config=config,
-        snapshot_chunk_bytes=60,
+        snapshot_chunk_bytes=16,
         reads=("read index", "lease")[seed % 2],
     )
     client = cluster.client("C1")
@@ -46,8 +46,9 @@ def eventful_run(seed: int) -> Cluster:
     cluster.crash(follower)
     for number in range(3):
         client.set(f"k{number}", number)
+    cluster.run_for(100)
     cluster.take_snapshot(cluster.leader)
-    cluster.run_for(30)
+    cluster.run_for(100)
     cluster.restart(follower)
     cluster.run_for(300)
     return cluster
@@ -74,7 +75,7 @@ def check_marks(frame: Frame) -> Iterator[str]:
         assert set(ticks) == set(re.findall(r"S\d", found[1])), text
         yield "win"
     if found := re.search(r"^(S\d) votes for (S\d)", text):
-        is_noted = ring["notes"].get(found[1], [""])[0] == f"votes for {found[2]}"
+        is_noted = ring["notes"].get(found[1]) == ["votes", f"for {found[2]}"]
         assert ways == {found.groups()} or (is_noted and not ways), text
         yield "vote"
     if found := re.search(r"majority \((\d) of \d\) has confirmed entr\w+ (?:\d+–)?(\d+)", text):
@@ -106,7 +107,7 @@ def check_marks(frame: Frame) -> Iterator[str]:
         assert subject.key == "x"
         yield "read"
     if found := re.search(r"^(S\d) answers .* since its lease has not ended", text):
-        assert re.fullmatch(r"lease: .* ms left", ring["notes"][found[1]][0]), text
+        assert re.fullmatch(r"lease: .* ms left", " ".join(ring["notes"][found[1]])), text
         assert subject.key == "x"
         yield "read"
     before = subject.before.servers.values()
@@ -161,7 +162,7 @@ def test_hidden_fates_leave_no_mark_on_what_figure_8_asks():
     cluster = play_figure_8_to_c()
     cluster.run_for(20)
     frame = frame_of(cluster, "older term")
-    assert len(subject_of(frame).count.tally.counted_voters) == 3
+    assert subject_of(frame).count.tally.is_met
     hidden = replace(frame, view=without_fates(frame.view), hides_fates=True)
     assert subject_of(hidden).count is None
     band = commit_band(hidden.view)

@@ -6,12 +6,6 @@ from widgets.text.quorums import voters_text
 from widgets.views.ring.state import CountState
 from widgets.views.subject import Count, Subject
 
-COUNT_WORDS = {
-    "election": ("votes",),
-    "entry": ("confirmed",),
-    "read": ("confirm that it leads", "confirm"),
-}
-
 
 def count_state(view: ClusterView, count: Count | None) -> CountState | None:
     """The ticks. A tick on the counting server alone would say nothing."""
@@ -25,17 +19,16 @@ def count_state(view: ClusterView, count: Count | None) -> CountState | None:
 
 
 def step_notes(subject: Subject) -> dict[ServerId, list[str]]:
-    """For each server, the wordings of what the step adds to its note."""
+    """For each server, what the step adds to its note, in two parts that may take a line each."""
     notes = {}
     count = subject.count
     # A candidate's own note says how many votes it needs, and the band does so for an entry.
     if count and (count.is_decisive or count.purpose == "read"):
-        amount = voters_text(count.tally)
-        notes[count.server] = [*(f"{amount} {it}" for it in COUNT_WORDS[count.purpose]), amount]
+        word = "votes" if count.purpose == "election" else "confirmed"
+        notes[count.server] = [voters_text(count.tally), word]
     if vote := subject.vote:
-        notes[vote.server] = [f"votes for {vote.candidate}", f"for {vote.candidate}"]
+        notes[vote.server] = ["votes", f"for {vote.candidate}"]
     for name, left_ms in subject.leases.items():
         amount = f"{left_ms:,.0f} ms" if left_ms >= 1 else "under 1 ms"
-        wordings = [f"lease: {amount} left", f"lease: {amount}"]
-        notes[name] = wordings if left_ms else ["lease has ended", "no lease"]
+        notes[name] = ["lease:", f"{amount} left" if left_ms else "ended"]
     return notes

@@ -121,7 +121,7 @@ def test_a_message_is_held_and_delivered_by_keyboard_pointer_and_touch(notebook:
         ),
     )
     lab = opened(notebook, paused)
-    name = lab.locator(".rl-ring .still .flight:visible").first.get_attribute("data-flight")
+    name = lab.locator(".rl-ring .still [data-flight]:visible").first.get_attribute("data-flight")
     flight = lab.locator(f".rl-ring [data-flight='{name}']")
     flight.focus()
     expect(lab.locator(".rl-tip")).to_contain_text("→")
@@ -153,7 +153,7 @@ def test_moving_messages_are_drawn_and_are_nodes_once_time_stands_still(lab: Pag
     lab.wait_for_function(MOVING, timeout=LIMIT_MS)
     button(lab, "pause").click()
     expect(button(lab, "play")).to_be_visible(timeout=LIMIT_MS)
-    step_until(lab, lab.locator(".rl-ring .still .flight:visible"))
+    step_until(lab, lab.locator(".rl-ring .still [data-flight]:visible"))
 
 
 def test_two_leaders_at_once_are_reported(lab: Page):

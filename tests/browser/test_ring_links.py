@@ -102,5 +102,7 @@ def test_a_click_beside_a_link_selects_it(notebook: Page):
 
 def test_a_click_on_the_middle_of_a_link_misses_the_message_there(notebook: Page):
     opened(notebook, HALFWAY)
-    expect(notebook.locator(".rl-ring .still .flight:visible")).to_have_count(4, timeout=LIMIT_MS)
+    expect(notebook.locator(".rl-ring .still [data-flight]:visible")).to_have_count(
+        4, timeout=LIMIT_MS
+    )
     assert notebook.locator(".rl-ring [data-link^=S1]").evaluate_all(IS_MIDDLE_FREE) == [True] * 4

@@ -44,13 +44,13 @@ def eventful_run(seed: int) -> Cluster:
     cluster.run_for(200)
     follower = random.choice(cluster.followers)
     cluster.crash(follower)
-    for number in range(3):
+    for number in range(8):
         client.set(f"k{number}", number)
     cluster.run_for(100)
     cluster.take_snapshot(cluster.leader)
     cluster.run_for(100)
     cluster.restart(follower)
-    cluster.run_for(300)
+    cluster.run_for(400)
     return cluster
 
 

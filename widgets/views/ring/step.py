@@ -18,12 +18,14 @@ def count_state(view: ClusterView, count: Count | None) -> CountState | None:
     }
 
 
-def step_notes(subject: Subject) -> dict[ServerId, list[str]]:
+def step_notes(view: ClusterView, subject: Subject) -> dict[ServerId, list[str]]:
     """For each server, what the step adds to its note, in two parts that may take a line each."""
     notes = {}
     count = subject.count
-    # A candidate's own note says how many votes it needs, and the band does so for an entry.
-    if count and (count.is_decisive or count.purpose == "read"):
+    # The note explains the ticks. A candidate's own note already says how many votes it needs.
+    has_ticks = count_state(view, count) is not None
+    is_told = count and (count.purpose == "read" or (count.purpose == "entry" and has_ticks))
+    if count and (count.is_decisive or is_told):
         word = "votes" if count.purpose == "election" else "confirmed"
         notes[count.server] = [voters_text(count.tally), word]
     if vote := subject.vote:

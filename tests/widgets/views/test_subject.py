@@ -179,3 +179,12 @@ def test_hidden_fates_do_not_say_that_a_leader_cannot_commit():
     for hides_fates in (False, True):
         servers = ring_state(cluster.view, hides_fates=hides_fates)["servers"]
         assert any(it["lacks_majority"] for it in servers) != hides_fates
+
+
+def test_a_story_shows_the_majority_just_after_a_commit():
+    cluster = repair()
+    commit = frame_of(cluster, "so S1 commits")
+    step = Step(commit.view.at_ms + 0.01, "Look.", show=["logs"], entry=narration_of(commit).entry)
+    lab = LabState(story=StoryProgress("A commit", (step,)))
+    later = replace(commit, view=replace(commit.view, at_ms=step.at_ms), lab=lab)
+    assert subject_of(later).count == subject_of(commit).count

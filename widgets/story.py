@@ -187,8 +187,6 @@ def _step_problem(run: Run, step: Step, earliest_ms: float) -> str:
 class StoryLab(Lab):
     """A lab with the story's caption above it. With `play`, it plays up to the current step."""
 
-    _takes_over_runs = False  # The player finds the story's steps in the lab's first run.
-
     def __init__(self, run: Run, story: StoryProgress, *, play: bool) -> None:
         self._steps_svg = _steps_svg(run, story)
         super().__init__(run, playing=False)

@@ -106,10 +106,9 @@ FIGURE_8: Claims = {
         and m.voters("S5") == {"S3", "S4", "S5"}
         and m.logs == "22 22 2 2 23"
     ),
-    "term 4": lambda m: m.roles == "L4 F4 F4 F4 down" and m.logs == "224 22 2 2 23",
-    "(c)": lambda m: (
-        m.logs == "224 22 22 2 23"
-        and [m.servers["S1"].progress[name].match_index for name in ("S2", "S3")] == [2, 2]
+    "(c)": lambda m: m.roles == "L4 F4 F4 F4 down" and m.logs == "224 22 22 2 23",
+    "still open": lambda m: (
+        [m.servers["S1"].progress[name].match_index for name in ("S2", "S3")] == [2, 2]
         and m.servers["S1"].commit_index < 2
     ),
     "term 5": lambda m: m.roles == "down F5 F5 F5 L5" and m.voters("S5") >= {"S2", "S3"},

@@ -15,19 +15,22 @@ from helpers.waiting import wait_until
 from raftcore import Cluster
 from raftcore.errors import ConfigError
 from raftcore.fuzz.runs.initial_logs import random_logs
-from widgets import Lab, Replay, Step, Story
+from widgets import Lab, Replay, StatusLine, Step, Story
 from widgets.course import Challenge
+from widgets.example_stories import figure_8
 from widgets.play import player as player_module
 from widgets.play.pacer import start_pacer
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.views.base import View
+from widgets.views.narration.narration import NarrationLine
 
 FORECAST = re.compile(
     r"overwrit(ten|e )|\bsafe\b|\bbe lost|\b(can|can't) (still )?win|must delete|up-to-date log"
     r'|"fate": "\w|"first_loss": \d|"can_win": (true|false)'
+    r"|(can|can't|slow to) commit\b|from an older term|leader is possible"
 )
-"""How a view's state or picture says what will become of an entry, or who can win."""
+"""How a view says what will become of an entry, or who can win or commit."""
 PARTS = ("ring", "logs", "stores", "plot", "match_index")
 
 
@@ -103,6 +106,32 @@ def test_a_lab_gives_nothing_away_until_the_click(seed: int):
     assert revealed
 
 
+@pytest.mark.parametrize("seed", range(4))
+def test_no_stop_of_a_step_says_whether_a_leader_may_commit(seed: int):
+    cluster = diverging_run(seed)[0] if seed else figure_8().run
+    revealed = set()
+    with Lab(cluster, playing=False, hide_fates=True) as lab:
+        views = [NarrationLine().follow(lab._player), StatusLine().follow(lab._player)]
+        while lab._player.playhead.shown_ms > 0:
+            click(lab, "PreviousNotable")
+            for is_covered in (False, True):
+                click(lab, "CoverFates", is_covered=is_covered)
+                lab._player.publish()
+                frame = lab._player.playhead.main._frame
+                text = " ".join(view.view_state(frame)["text"] for view in views)
+                assert not (is_covered and forecasts(text)), text
+                revealed |= forecasts(text)
+    assert revealed if seed else "from an older term" in revealed
+
+
+def test_the_story_of_figure_8_asks_before_it_answers():
+    story = figure_8()
+    question, answer = story.steps[3:5]
+    assert question.caption.endswith("May S1 commit it?")
+    assert question.hide_fates and not answer.hide_fates
+    assert question.at_ms == answer.at_ms
+
+
 @pytest.mark.parametrize("seed", range(3))
 def test_two_runs_side_by_side_are_hidden_and_revealed_together(
     seed: int, monkeypatch: pytest.MonkeyPatch
@@ -138,7 +167,7 @@ def patched(old: Any, patch: Any) -> Any:
 
 @pytest.mark.parametrize("seed", range(3))
 def test_a_story_gives_nothing_away_in_its_picture_or_its_page(seed: int, tmp_path: Path):
-    cluster, moments = diverging_run(seed)
+    cluster, moments = diverging_run(seed) if seed else (figure_8().run, [445.0])
     steps = [Step(at_ms, "And now?", show=PARTS, hide_fates=True) for at_ms in moments]
     story = Story("A question", cluster, steps)
     with story.lab() as lab:
@@ -146,7 +175,9 @@ def test_a_story_gives_nothing_away_in_its_picture_or_its_page(seed: int, tmp_pa
     story.to_html(tmp_path / "story.html")
     html = (tmp_path / "story.html").read_text(encoding="utf-8")
     page = json.loads(zlib.decompress(b64decode(re.findall("data-replay>(.*?)<", html)[0])))
-    assert not forecasts(json.dumps(page["narrations"]))
+    assert not forecasts(
+        " ".join(told.get("covered_text", told["text"]) for told in page["narrations"])
+    )
     state = page["first"]
     revealed = set()
     for patch in [{}, *page["patches"]]:

@@ -2,6 +2,8 @@
 
 from typing import Any
 
+from msgspec.structs import replace
+
 from raftcore.trace.run import Run
 from widgets.play.frame import Frame
 from widgets.play.notable_events import STEP_ONLY_KINDS, NotableEvents
@@ -15,7 +17,11 @@ MAX_SENTENCES = 1_000
 
 
 def narrations_of(
-    run: Run, notable_events: NotableEvents, check_report: CheckReport
+    run: Run,
+    notable_events: NotableEvents,
+    check_report: CheckReport,
+    *,
+    may_hide_fates: bool = False,
 ) -> list[dict[str, Any]]:
     """The sentences, each with its times and the servers and log entry that it is about."""
     events = sorted(notable_events.all(), key=lambda event: event.position)
@@ -43,6 +49,9 @@ def narrations_of(
             "entry": narration.entry,
             "step_only": view.at_ms in step_only_times_ms,
         }
+        if may_hide_fates:
+            frame = replace(frame_at(run, view.at_ms, check_report), hides_fates=True)
+            sentence["covered_text"] = narration_of(frame).text
         sentences.append(sentence)
     return sentences
 

@@ -220,6 +220,7 @@ class FrameSource:
             position=position,
             paused_position=paused_position,
             discontinuity=previous.discontinuity + 1 if has_jumped else previous.discontinuity,
+            hides_fates=moment.hides_fates,
             compared=compared,
         )
 

@@ -176,7 +176,7 @@ def leave_story(player: Player) -> None:
     A cluster continues in a fork, which takes actions at once and leaves the story as it is.
     """
     story = story_of(player)
-    cluster = player.playhead.branches[0].cluster
+    cluster = player.story_branch.cluster if player.story_branch else None
     fork = cluster.fork(story.step.at_ms) if cluster else None
     player.show_step(replace(story, mode="lab"), play=False, fork=fork)
     player.set_speed(DEFAULT_SPEED)

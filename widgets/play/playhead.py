@@ -446,10 +446,7 @@ class Playhead:
         return [fork for fork in self.branches if fork.parent is branch]
 
     def add_recipe(self, cluster: Cluster, name: str) -> None:
-        """Select this new run, shown alone.
-
-        A recipe that was selected before is removed, unless something was done in it.
-        """
+        """Select this new run, shown alone."""
         with self.lock:
             previous = self.main.branch
             branch = Branch(
@@ -463,8 +460,6 @@ class Playhead:
             self._control(branch)
             self.is_comparing = False
             self.go_to_end()
-            if previous.recipe and not previous.has_own_actions and not self._forks_of(previous):
-                self.delete(previous.number)
 
     def delete(self, number: object) -> None:
         """Remove the run with this number. Its forks become forks of its parent.

@@ -64,11 +64,16 @@ class ClusterStatus(Struct, frozen=True):
     unclear: bool = False
 
 
+def bare_status(view: ClusterView) -> ClusterStatus:
+    """Only who leads, with no word on who can commit or win."""
+    claims = [f"{leader.id} leads term {leader.current_term}." for leader in leaders_by_term(view)]
+    return ClusterStatus(" ".join(claims) or "No leader now.", unclear=not claims)
+
+
 def cluster_status(view: ClusterView) -> ClusterStatus:
-    leaders = leaders_by_term(view)
     if not view.uses("is_quorum"):
-        claims = [f"{leader.id} leads term {leader.current_term}." for leader in leaders]
-        return ClusterStatus(" ".join(claims) or "No leader now.", unclear=not leaders)
+        return bare_status(view)
+    leaders = leaders_by_term(view)
     no_quorum_reason = why_no_quorum(view)
     if not leaders and no_quorum_reason:
         text = _no_quorum_text(view, "No leader", no_quorum_reason)

@@ -25,7 +25,7 @@ from widgets.text.commands import (
     outcome_text,
     timing_text,
 )
-from widgets.text.faults import disk_fault_texts, link_fault_texts
+from widgets.text.faults import disk_fault_texts, halt_text, link_fault_texts
 from widgets.text.format import clip, span
 from widgets.text.messages import message_text
 
@@ -302,7 +302,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
         "faults",
         lambda e: f"{e.server} crashed: {'power failure' if e.power_loss else 'process killed'}",
     ),
-    events.Halted: ("faults", lambda e: f"{e.server} halted: {e.reason}"),
+    events.Halted: ("faults", lambda e: f"{e.server} halted: {halt_text(e.reason)}"),
     events.Restarted: ("faults", restarted),
     events.ClockRateChanged: ("faults", lambda e: f"{e.server}'s clock runs at {e.rate:g}×"),
     events.DiskChanged: ("faults", disk_changed),

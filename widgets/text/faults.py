@@ -1,12 +1,19 @@
 """Faults of links and disks in a few words."""
 
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import SetLink, given_fields
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.wording import counted
 from widgets.text.format import span
 
 CUT = "cut"
+FULL_DISK = "the disk is full"
+
+
+def link_change(action: SetLink) -> dict[str, object]:
+    """The fields of a link that this action sets."""
+    return given_fields(action, Link.__struct_fields__)
 
 
 def link_fault_texts(link: Link, healthy: Link, has_regions: bool = False) -> list[str]:
@@ -45,6 +52,11 @@ def disk_fault_texts(disk: DiskState | None, healthy_sync_ms: float) -> list[str
     if disk.reads_fail:
         faults.append("can't be read")
     return faults
+
+
+def halt_text(reason: str) -> str:
+    """Why a server has halted, without a full disk's size, which a fault may have set to 0."""
+    return FULL_DISK if reason.startswith(FULL_DISK) else reason
 
 
 def cut_links(view: ClusterView) -> set[frozenset[str]]:

@@ -152,6 +152,7 @@ def can_continue(gesture_actions: Sequence[Action], action: Action) -> bool:
             return is_same_moment and slider_setting(previous) == slider_setting(action)
         case (
             (act.Heal(), act.SetLink() | act.Isolate() | act.Partition())
+            | (act.SetConfig(), act.SetLink())
             | (act.CreateServer(), act.ChangeMembership())
             | (act.Pause(), act.Resume())
         ):

@@ -1,5 +1,7 @@
 """The moment and the runs that a lab shows."""
 
+from random import Random
+
 import pytest
 from helpers.frame_list import FrameList
 from helpers.playheads import forked, recorded
@@ -76,6 +78,42 @@ def test_steps_visit_every_event_time_and_change_nothing(cluster: Cluster):
         again.append(head.shown_ms)
     assert again == instants[1:]
     assert (cluster.trace.to_bytes(), cluster.now_ms) == (before, now_ms)
+
+
+def eventful_run(seed: int) -> Cluster:
+    random = Random(seed)
+    cluster = Cluster(size=3, seed=seed)
+    leader = cluster.run_until_elected()
+    cluster.submit("SET x 1")
+    cluster.run_for(random.uniform(0, 150))
+    cluster.crash(leader)
+    cluster.run_to(1_000)
+    return cluster
+
+
+def stops_forward(head: Playhead) -> list[float]:
+    head.go_to(0)
+    stops = [0.0]
+    while head.next_notable():
+        stops.append(head.shown_ms)
+    return stops
+
+
+@pytest.mark.parametrize("is_comparing", [False, True])
+@pytest.mark.parametrize("seed", range(3))
+def test_stepping_back_visits_the_stops_of_stepping_forward_in_reverse(
+    seed: int, is_comparing: bool
+):
+    runs = [recorded(eventful_run(seed + 10 * side)) for side in range(1 + is_comparing)]
+    own_stops = {at_ms for run in runs for at_ms in stops_forward(Playhead(run))}
+    head = Playhead(runs[0])
+    head.compare(runs[-1])
+    stops = stops_forward(head)
+    assert stops == sorted(own_stops)
+    assert len(stops) > 10
+    for stop_ms in reversed(stops[:-1]):
+        head.previous_notable()
+        assert head.shown_ms == stop_ms
 
 
 def test_no_moment_is_before_the_beginning_or_after_the_end(cluster: Cluster):

@@ -63,15 +63,12 @@ def test_the_run_before_can_be_selected_again_and_is_shown_alone_at_its_end(
         assert (lab.cluster, player.playhead.shown_ms) == (cluster, ended_ms)
 
 
-def test_a_recipe_in_which_nothing_was_done_leaves_with_the_next(cluster: Cluster) -> None:
+def test_a_recipe_stays_when_the_next_is_opened(cluster: Cluster) -> None:
     with Lab(cluster) as lab:
-        for name in ("Split vote", "Leader crash", "Leader crash"):
+        for name in ("Split vote", "Leader crash"):
             open_recipe(lab, name)
             lab.cluster.run_for(100)
-        assert runs(lab) == ["run 1", "Leader crash"]
-        handle_command(lab._player, {"type": "Heal"})
-        open_recipe(lab, "Figure 7")
-        assert runs(lab) == ["run 1", "Leader crash", "Figure 7"]
+        assert runs(lab) == ["run 1", "Split vote", "Leader crash"]
 
 
 def test_an_unknown_recipe_is_refused(cluster: Cluster) -> None:

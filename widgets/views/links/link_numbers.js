@@ -58,6 +58,8 @@ export function sendChange(send, link, change) {
 export function makeLinkNumbers(send) {
   /** @type {LinkState} */
   let link;
+  /** @type {HTMLInputElement | null} The field whose number the user has not finished typing. */
+  let typedInput = null;
   const inputs = [...FIELDS].map(([id, field]) => {
     const input = html("input", {
       type: "number",
@@ -65,6 +67,12 @@ export function makeLinkNumbers(send) {
       max: field.max,
       step: "any",
       "data-field": id,
+    });
+    input.addEventListener("input", () => {
+      typedInput = input;
+    });
+    input.addEventListener("blur", () => {
+      typedInput = null;
     });
     input.addEventListener("change", () => {
       if (input.reportValidity() && input.value !== "")
@@ -78,7 +86,10 @@ export function makeLinkNumbers(send) {
     link = newLink;
     for (const { field, input } of inputs) {
       setAttributes(input, { "aria-label": `${link.source} → ${link.target}, ${field.label}` });
-      if (document.activeElement !== input) input.value = String(field.read(link));
+      const value = String(field.read(link));
+      if (input === typedInput || input.value === value) continue;
+      input.value = value;
+      if (document.activeElement === input) input.select(); // Typing replaces it, as after Tab.
     }
   }
 

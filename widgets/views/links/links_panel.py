@@ -2,6 +2,7 @@
 
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
+from widgets.play.commands import WAITED_FOR_CELL, UiCommand
 from widgets.play.frame import Frame
 from widgets.views.base import View
 from widgets.views.links.state import LinksState, TimingState
@@ -14,6 +15,14 @@ class LinksPanel(View):
 
     _esm = read_assets("js/dist/links_panel.js")
     _css = read_assets("js/list_panel.css", "views/links/links_panel.css")
+
+    def _handle(self, command: UiCommand) -> None:
+        """SetConfig sets every link, so a dial restores those with a setting of their own."""
+        player = self._player
+        may_set_links = self._available_commands is None or "SetLink" in self._available_commands
+        if command["type"] == "SetConfig" and may_set_links and player and not player.closed:
+            command = keeping_link_settings(command, player.playhead.view)
+        super()._handle(command)
 
     def inputs(self, frame: Frame) -> object:
         view = frame.view
@@ -33,6 +42,23 @@ class LinksPanel(View):
                 for (one, other), round_trip_ms in frame.view.config.round_trips_ms
             ],
         }
+
+
+def keeping_link_settings(dial: UiCommand, view: ClusterView) -> UiCommand:
+    """A dial's command, with actions that restore the delays and losses that links have alone."""
+    actions = [
+        {"type": "SetLink", "source": source, "target": target, name: getattr(link, name)}
+        for (source, target), link in view.links.items()
+        for name in ("delay_ms", "loss")
+        if name in dial and getattr(link, name) != getattr(view.config, name)
+    ]
+    if not actions:
+        return dial
+    change = dict(dial)
+    command = {"type": "TakeActions", "actions": [change, *actions], "what": "change the timing"}
+    if WAITED_FOR_CELL in change:
+        command[WAITED_FOR_CELL] = change.pop(WAITED_FOR_CELL)
+    return command
 
 
 def timing_state(view: ClusterView) -> TimingState:

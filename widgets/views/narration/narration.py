@@ -43,6 +43,7 @@ class NarrationLine(View):
             narrated_position(frame),
             replaces_status(frame),
             narration_span_ms(frame.view),
+            frame.hides_fates,
             frame.lab.notice,
             frame.lab.playing,
             frame.view.at_ms > 0,
@@ -98,7 +99,12 @@ def replaces_status(frame: Frame) -> bool:
 
 
 def stays_until_next(narration: Narration, view: ClusterView) -> bool:
-    """A refusal stays until the next notable event, unless the status matters more."""
+    """A refusal stays until the next notable event, unless the status matters more.
+
+    A heal stays while there are rival leaders, since their status reads as if nothing had changed.
+    """
+    if narration.is_heal:
+        return len(view.leaders) > 1
     return narration.refusal is not None and narration_span_ms(view) > 0
 
 
@@ -142,7 +148,14 @@ def narration_of(frame: Frame) -> Narration:
         return Narration(clip(f"{cause.sentence}.", MAX_LENGTH), cause.servers)
     if report := narrated_violation(frame, position):
         return _violation_narration(report, frame.trace)
-    return narrate(frame.trace, position)
+    return narrate(frame.trace, position, hides_fates=frame.hides_fates)
+
+
+def violation_at_pause(frame: Frame) -> str:
+    """The sentence of the lab, if it is paused at a moment with a violation; or ""."""
+    if not frame.is_paused_at_event or not narrated_violation(frame, frame.position):
+        return ""
+    return narration_of(frame).text
 
 
 def narrated_violation(frame: Frame, position: int) -> ViolationReport | None:

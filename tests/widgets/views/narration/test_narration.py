@@ -277,9 +277,35 @@ def test_no_fault_is_hidden_by_a_later_action_at_the_same_time():
     cluster.crash("S4", "S5")
     cluster.submit("SET x 1", through="S1")
     text = latest(cluster).text
-    assert text.startswith("S5 crashes. ")
-    assert text == Mentions("before: S4 crashed … same time: C1 … SET x 1 … 1 more action")
-    assert text.endswith("Figure 2")
+    assert text.startswith("C1 ")
+    assert text == Mentions("Just before: S4 crashed, S5 crashed, and 1 more action")
+
+
+ACTIONS_AND_WORDS = [
+    (lambda cluster: cluster.crash("S5"), "S5 crashes"),
+    (lambda cluster: cluster.pause("S4"), "S4 is paused"),
+    (lambda cluster: cluster.submit("SET x 1", through="S1"), "C1"),
+    (lambda cluster: cluster.cut("S1", "S2"), "between S1 and S2 is cut"),
+    (lambda cluster: cluster.set_link("S2", "S3", delay_ms=(120, 120)), "120 ms"),
+    (lambda cluster: cluster.set_link("S3", "S4", loss=0.3), "30 % lost"),
+    (lambda cluster: cluster.set_config(heartbeat_ms=40), "every 40 ms"),
+]
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_the_latest_of_several_actions_comes_first(seed: int):
+    cluster = led_by_s1(5)
+    for act, words in Random(seed).sample(ACTIONS_AND_WORDS, 4):
+        act(cluster)
+        assert words in latest(cluster).text.partition(". ")[0]
+
+
+@pytest.mark.parametrize("targets", [["S2"], ["S2", "S2"], ["S2", "S3", "S4"]])
+def test_a_changed_delay_is_told_as_a_delay(targets: list[str]):
+    cluster = led_by_s1(5)
+    for target in targets:
+        cluster.set_link("S1", target, delay_ms=(120, 130))
+    assert "120–130 ms" in latest(cluster).text
 
 
 @pytest.mark.parametrize("loses_writes", [False, True])

@@ -149,3 +149,31 @@ def test_a_violation_is_the_sentence_of_the_lab():
         state = StatusLine(cluster).state
     assert state["is_violation"]
     assert " is violated" in state["notice"]
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_violation_has_its_banner_after_a_step_too(seed: int):
+    rules = Rules(is_quorum=lambda _configuration, _servers: True)
+    cluster = Cluster(size=3, seed=seed, rules=rules)
+    with Lab(cluster, playing=False):
+        player, status = Player.of(cluster), StatusLine(cluster)
+        while not cluster.violations:
+            assert not status.state["is_violation"]
+            handle_command(player, {"type": "NextNotable"})
+            player.publish()
+        assert status.state["is_violation"]
+        assert status.state["notice"].startswith(cluster.violations[0].headline())
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_heal_is_told_while_two_servers_believe_they_lead(seed: int):
+    cluster = Cluster(size=3, seed=seed, config=FIGURE_2)
+    cluster.isolate(cluster.run_until_elected())
+    cluster.run_until(lambda cluster: len(cluster.view.leaders) == 2)
+    cluster.run_for(200)
+    cluster.heal()
+    source, line = FrameSource(Branch(1, cluster)), NarrationLine()
+    source.attach(line)
+    cluster.run_for(1)
+    source.publish(source.moment_at(None), LabState(playing=True), lambda show: show())
+    assert line.state["text"].startswith("All links work again")

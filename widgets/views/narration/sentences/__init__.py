@@ -14,7 +14,7 @@ from raftcore.facts.outcomes import deletion_at
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.actions import Crash, CreateServer, SetLink, Submit
+from raftcore.vocabulary.actions import Crash, CreateServer, Submit
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
@@ -106,7 +106,7 @@ def beginning(view: ClusterView) -> Narration:
     )
 
 
-def narrate(trace: Trace, position: int) -> Narration:
+def narrate(trace: Trace, position: int, *, hides_fates: bool = False) -> Narration:
     """The latest thing worth telling among the first `position` events.
 
     The cost does not depend on the length of the run.
@@ -115,7 +115,7 @@ def narrate(trace: Trace, position: int) -> Narration:
     for _ in range(MAX_MOMENTS):
         if end <= 0:
             break
-        moment = Moment(trace, end)
+        moment = Moment(trace, end, hides_fates=hides_fates)
         narration = _narrate_moment(moment)
         if narration is not None:
             return replace(narration, text=_with_other_actions(narration.text, moment))
@@ -127,19 +127,20 @@ def narrate(trace: Trace, position: int) -> Narration:
 
 def _with_other_actions(text: str, moment: Moment) -> str:
     """Add the other actions at the same time, so that no fault is overlooked."""
-    first_event = moment.events[0]
     omitted_types: tuple[type, ...] = (CreateServer,)
-    if isinstance(first_event, events.Acted) and isinstance(first_event.action, SetLink):
-        omitted_types += (SetLink,)  # the main sentence covers all changes of links
     if faults.crashed_together(moment):
         omitted_types += (Crash,)
+    told_changes = faults.changed_together(moment)
     other_actions = [
-        action for action in moment.other_actions if not isinstance(action, omitted_types)
+        action
+        for action in moment.other_actions
+        if not isinstance(action, omitted_types) and action not in told_changes
     ]
     if not other_actions:
         return text
+    # If there are too many, faults are named rather than clients' commands.
+    other_actions.sort(key=lambda action: not isinstance(action, Submit))
     named_actions = other_actions[-MAX_ACTIONS:]
-    # Clients' commands may come before or after the narrated action. All other actions precede it.
     earlier_texts = [
         done_text(action) for action in named_actions if not isinstance(action, Submit)
     ]

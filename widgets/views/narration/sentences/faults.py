@@ -8,15 +8,18 @@ the section or figure of the Raft paper that applies.
 from collections.abc import Callable
 from typing import Any
 
+from msgspec import UNSET
+from msgspec.structs import replace
+
 from raftcore.facts.tallies import COMMIT_RULES, VOTE_COUNT_RULES
 from raftcore.staging import HOLDING_DELAY_MS
-from raftcore.trace.view import ClusterView, ServerView
+from raftcore.trace.view import ServerView
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 from widgets.text.commands import action_text, command_text, timing_text
-from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
+from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_change, link_fault_texts
 from widgets.text.format import clip
 from widgets.text.messages import message_name
 from widgets.text.quorums import shown_configuration
@@ -52,11 +55,10 @@ def _has_partial_snapshot(server: ServerView) -> bool:
 
 def crashed_together(moment: Moment) -> tuple[ServerId, ...]:
     """The servers that crashed, if the moment's only faults are several ordinary crashes."""
-    first_event = moment.events[0]
-    if not isinstance(first_event, events.Acted):
+    if not isinstance(moment.action, actions.Crash):
         return ()
     names = []
-    for action in (*moment.other_actions, first_event.action):
+    for action in (*moment.other_actions, moment.action):
         if isinstance(action, actions.Submit):
             continue
         if not (isinstance(action, actions.Crash) and action.power_loss):
@@ -117,6 +119,8 @@ def created(event: events.Created, context: EventContext) -> Narration:
 def acted(event: events.Acted, context: EventContext) -> Narration | None:
     """The sentence for an action, used when none of its consequences has a more important one."""
     action = event.action
+    if action is not context.moment.action:
+        return None
     narrate_action = ACTIONS.get(type(action))
     if narrate_action is not None:
         return narrate_action(action, context)
@@ -144,7 +148,7 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     other_servers = tuple(name for name in servers if name not in named_endpoints)
     sides = [" ".join(group) for group in (*action.groups, other_servers) if group]
     if len(sides) == 1:
-        return Narration("All servers can reach each other again. §5.3")
+        return Narration("All servers can reach each other again. §5.3", is_heal=True)
     needs_majority = context.after.uses(*VOTE_COUNT_RULES)
     rule = f" Only {_quorum_text(context)} can elect a leader." if needs_majority else ""
     return Narration(f"The network is split: {' | '.join(sides)}.{rule} §5.2")
@@ -162,21 +166,33 @@ def _quorum_text(context: EventContext) -> str:
 
 
 def _healed(action: actions.Heal, context: EventContext) -> Narration:
+    text = _capitalised(action.describe())
     if context.after.servers.keys() - shown_configuration(context.after).members:
-        return Narration(f"{_capitalised(action.describe())}.")  # Only members are sent entries.
-    return Narration(
-        f"{_capitalised(action.describe())}: a leader can send what others have missed. §5.3"
-    )
+        return Narration(f"{text}.", is_heal=True)  # Only members are sent entries.
+    return Narration(f"{text}: a leader can send what others have missed. §5.3", is_heal=True)
+
+
+def changed_together(moment: Moment) -> list[actions.SetLink]:
+    """The earlier actions that made the latest one's change, or changed the same direction."""
+    latest = moment.action
+    if not isinstance(latest, actions.SetLink):
+        return []
+    return [
+        action
+        for action in moment.other_actions
+        if isinstance(action, actions.SetLink)
+        and (link_change(action) == link_change(latest) or _ends(action) == _ends(latest))
+    ]
+
+
+def _ends(action: actions.SetLink) -> tuple[str, str]:
+    return action.source, action.target
 
 
 def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
-    other_actions = [
-        other_action
-        for other_action in context.moment.other_actions
-        if isinstance(other_action, actions.SetLink)
-    ]
-    if other_actions:
-        return _links_changed(action, other_actions, context)
+    directions = {_ends(change) for change in (action, *changed_together(context.moment))}
+    if len(directions) > 1:
+        return _links_changed(action, directions, context)
     changes = context.later(events.LinkChanged, action.source)
     if not changes:
         return Narration(
@@ -200,40 +216,33 @@ def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
 
 
 def _links_changed(
-    action: actions.SetLink, other_actions: list[actions.SetLink], context: EventContext
+    action: actions.SetLink, directions: set[tuple[str, str]], context: EventContext
 ) -> Narration:
-    """Narrate changes to several directions: both of one link, or a new shape of the network."""
-    ends = (action.source, action.target)
-    directions = {ends, *((other.source, other.target) for other in other_actions)}
-    links = [context.after.links[pair] for pair in directions if pair in context.after.links]
-    cut_count = sum(not link.up for link in links)
-    is_one_link = directions == {ends, (action.target, action.source)}
-    are_directions_alike = cut_count != 1  # Of two directions, both are cut or neither is.
-    if is_one_link and are_directions_alike:
-        healthy = context.after.config.healthy_link
-        if cut_count:
-            state = "is cut"
+    """Narrate one change of several directions: both of one link, or a new shape of the network."""
+    ends = _ends(action)
+    config = context.after.config
+    healthy = config.healthy_link
+    changed = replace(healthy, **link_change(action))
+    faults = ", ".join(link_fault_texts(changed, healthy, bool(config.regions)))
+    if directions == {ends, (action.target, action.source)}:
+        links = [context.after.links.get(pair, healthy) for pair in directions]
+        if faults == CUT:
+            state = "is cut in both directions"
         elif any(link_fault_texts(link, healthy) for link in links):
-            state = "has changed"
+            state = f"has changed in both directions: {faults}".removesuffix(": ")
         else:
-            state = "works again"
-        return Narration(
-            f"The link between {min(ends)} and {max(ends)} {state} in both directions. §5.5", ends
-        )
+            state = "works again in both directions"
+        return Narration(f"The link between {min(ends)} and {max(ends)} {state}. §5.5", ends)
     # Delivery by hand works by giving links a very long delay.
-    holding_count = sum(link.delay_ms == HOLDING_DELAY_MS for link in links)
-    if holding_count == len(directions):
+    if action.delay_ms == HOLDING_DELAY_MS:
         senders = join_with_and(sorted({source for source, _ in directions}))
         return Narration(f"From now on, messages from {senders} wait until you deliver them.")
-    return Narration(_links_counted(directions, context.after))
-
-
-def _links_counted(directions: set[tuple[str, str]], view: ClusterView) -> str:
-    """A sentence that counts the changed links. Both directions of a link count as one."""
-    links = {frozenset(ends) for ends in directions}
-    cut_count = len(links & cut_links(view))
-    state = f"{cut_count or 'none'} {'are' if cut_count > 1 else 'is'} cut now"
-    return f"The network has changed on {counted(len(links), 'link')}: {state}. §5.5"
+    pairs = {frozenset(direction) for direction in directions}
+    if action.up is not UNSET:
+        cut_count = len(pairs & cut_links(context.after))
+        faults = f"{cut_count or 'none'} {'are' if cut_count > 1 else 'is'} cut now"
+    text = f"The network has changed on {counted(len(pairs), 'link')}: {faults}"
+    return Narration(f"{text.removesuffix(': ')}. §5.5")
 
 
 def _submitted(action: actions.Submit, context: EventContext) -> Narration:
@@ -244,6 +253,8 @@ def _submitted(action: actions.Submit, context: EventContext) -> Narration:
 
 def _timing_changed(action: actions.SetConfig, context: EventContext) -> Narration:
     text = f"From now on: {timing_text(action)}."
+    if any(isinstance(event, events.Acted) for event in context.moment.events[1:]):
+        text += " A link with a setting of its own keeps it."
     if action.delay_ms and context.after.config.round_trips_ms:
         text += " Between regions, the distance is added."
     return Narration(f"{text} §5.6")

@@ -1,15 +1,17 @@
 """The input of narration: the events of one simulated time, and the views before and after them."""
 
 import re
+from collections.abc import Mapping
 from functools import cached_property
 from typing import cast
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.facts.steps import Step, step_at
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.actions import Submit
+from raftcore.vocabulary.actions import Action, SetConfig, SetLink
 from raftcore.vocabulary.basic_types import Address, Index, Role, ServerId
 from raftcore.vocabulary.events import (
     Acted,
@@ -20,6 +22,8 @@ from raftcore.vocabulary.events import (
     Halted,
     RoleChanged,
 )
+from raftcore.vocabulary.link_state import Link
+from widgets.text.faults import link_change
 
 MAX_EVENTS = 1_000
 """The maximum number of simultaneous events to read. Even a busy cluster has far fewer."""
@@ -37,6 +41,7 @@ class Narration(Struct, frozen=True):
         entry: The index of the entry that the text is about, in the log of `servers[0]`; or 0.
         refusal: The position in the trace of the refusal that the text is about, or None.
         differs: Whether the text says that a user's rule differs from Raft's.
+        is_heal: Whether the text says that the network has healed.
     """
 
     text: str
@@ -45,47 +50,38 @@ class Narration(Struct, frozen=True):
     entry: Index = 0
     refusal: int | None = None
     differs: bool = False
+    is_heal: bool = False
 
 
 class Moment:
     """The events of one simulated time: what happens at once, mostly from one cause.
 
-    If actions were taken at that time, the moment is about just one: the latest action other than
-    a Submit, or else the latest Submit. Its events then begin with that action, and stop before
-    the next one.
+    If actions were taken at that time, the moment is about the latest one, and its events begin
+    with that action.
 
     Attributes:
         first: The position of `events[0]` in the trace.
         end: The position after the last event that is considered.
         events: The events to narrate.
-        other_actions: The remaining actions at the same time.
+        action: The latest action at this time, if any.
+        other_actions: The actions before it at the same time.
+        hides_fates: Whether a sentence must not say what a leader may commit.
     """
 
-    def __init__(self, trace: Trace, end: int) -> None:
+    def __init__(self, trace: Trace, end: int, *, hides_fates: bool = False) -> None:
         self.trace = trace
+        self.hides_fates = hides_fates
         self.end = end
         at_ms = trace[end - 1].at_ms
         begin = end - 1
         while begin > max(end - MAX_EVENTS, 0) and trace[begin - 1].at_ms == at_ms:
             begin -= 1
         self._begin = begin
-        actions = {
-            position: event.action
-            for position, event in enumerate(trace[begin:end], begin)
-            if isinstance(event, Acted)
-        }
-        non_submit_positions = [
-            position for position, action in actions.items() if not isinstance(action, Submit)
-        ]
-        if non_submit_positions:
-            self.first = max(non_submit_positions)
-        else:
-            self.first = max(actions, default=begin)
-        stop = next((position for position in actions if position > self.first), end)
-        self.events = cast("tuple[AnyEvent, ...]", tuple(trace[self.first : stop]))
-        self.other_actions = [
-            action for position, action in actions.items() if position != self.first
-        ]
+        actions = _chosen_actions(trace, begin, end)
+        self.first = max(actions, default=begin)
+        self.events = cast("tuple[AnyEvent, ...]", tuple(trace[self.first : end]))
+        self.action = actions.pop(self.first, None)
+        self.other_actions = list(actions.values())
 
     @cached_property
     def after(self) -> ClusterView:
@@ -121,6 +117,24 @@ class Moment:
                 if event.role is not Role.FOLLOWER or old_role is not Role.FOLLOWER:
                     changes[event.server] = event
         return changes
+
+
+def _chosen_actions(trace: Trace, begin: int, end: int) -> dict[int, Action]:
+    """The actions by position, without those by which a dial keeps a link as it was."""
+    actions: dict[int, Action] = {}
+    links_before_dial: Mapping[tuple[Address, Address], Link] = {}
+    for position, event in enumerate(trace[begin:end], begin):
+        if not isinstance(event, Acted):
+            continue
+        action = event.action
+        if isinstance(action, SetLink):
+            link = links_before_dial.get((action.source, action.target))
+            if link and replace(link, **link_change(action)) == link:
+                continue
+        actions[position] = action
+        is_dial = isinstance(action, SetConfig)
+        links_before_dial = trace.view_after(position).links if is_dial else {}
+    return actions
 
 
 class EventContext:

@@ -182,6 +182,8 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
         return None
     confirmation = _confirmation_text(tally, f"entry {index}")
     text = f"{confirmation}, but {leader.id} can't commit it: it is from an older term. §5.4.2"
+    if context.moment.hides_fates:  # Even the section would be a hint.
+        text = f"{confirmation}."
     return Narration(text, (leader.id, event.follower), entry=index)
 
 

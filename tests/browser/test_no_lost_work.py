@@ -81,9 +81,7 @@ def test_after_a_click_in_the_docked_lab_jupyterlab_acts_on_its_notebook(noteboo
 def test_the_longest_delay_follows_the_shortest_and_a_dial_keeps_both(notebook: Page):
     opened(notebook, DOCKED)
     open_tab(notebook, "Links")
-    notebook.locator("[data-matrix=S1-S2]").click()
-    if not notebook.locator("[data-field=shortest]").is_visible():
-        notebook.keyboard.press("Shift+Enter")
+    notebook.locator("[data-matrix=S1-S2]").press("Enter")
     notebook.locator("[data-field=shortest]").fill("120")
     notebook.keyboard.press("Tab")
     expect(notebook.locator("[data-field=longest]")).to_have_value("120", timeout=LIMIT_MS)

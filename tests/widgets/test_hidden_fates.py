@@ -212,10 +212,11 @@ def test_the_click_does_not_reveal_what_a_quiz_hides(hide_fates: bool):
         Player.of(cluster).hide_fates(cluster.now_ms)
         click(lab, "GoToTime", at_ms=moments[1])
         click(lab, "CoverFates", is_covered=False)
-        assert not forecasts(screen(lab))
+        # A quiz leaves the status, which says that a leader without a majority can't commit.
+        assert forecasts(screen(lab)) <= {"can't commit"}
         assert ("until you have answered" in screen(lab)) == hide_fates
         Player.of(cluster).hide_fates(-inf)
-        assert forecasts(screen(lab))
+        assert forecasts(screen(lab)) - {"can't commit"}
 
 
 def test_an_answered_quiz_does_not_reveal_what_the_lab_hides():

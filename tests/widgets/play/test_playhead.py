@@ -104,7 +104,7 @@ def stops_forward(head: Playhead) -> list[float]:
 def test_stepping_back_visits_the_stops_of_stepping_forward_in_reverse(
     seed: int, is_comparing: bool
 ):
-    runs = [recorded(eventful_run(seed + 10 * side)) for side in range(1 + is_comparing)]
+    runs = [eventful_run(seed + 10 * side).recording for side in range(1 + is_comparing)]
     own_stops = {at_ms for run in runs for at_ms in stops_forward(Playhead(run))}
     head = Playhead(runs[0])
     head.compare(runs[-1])

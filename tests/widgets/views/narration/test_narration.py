@@ -300,9 +300,10 @@ def test_the_latest_of_several_actions_comes_first(seed: int):
         assert words in latest(cluster).text.partition(". ")[0]
 
 
-@pytest.mark.parametrize("targets", [["S2"], ["S2", "S2"], ["S2", "S3", "S4"]])
+@pytest.mark.parametrize("targets", [["S2"], ["S2", "S3", "S4"]])
 def test_a_changed_delay_is_told_as_a_delay(targets: list[str]):
     cluster = led_by_s1(5)
+    cluster.set_link("S1", "S2", delay_ms=120)
     for target in targets:
         cluster.set_link("S1", target, delay_ms=(120, 130))
     assert "120–130 ms" in latest(cluster).text

@@ -122,7 +122,7 @@ def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: C
         )
 
 
-def test_a_violation_is_stated_once_by_the_notice_and_then_by_the_narration():
+def test_a_violation_is_stated_once_and_again_at_its_moment():
     cluster = PLANTED_BUGS["9"].reproduce()
     with Lab(cluster, playing=False):
         line = line_of(cluster)
@@ -132,7 +132,8 @@ def test_a_violation_is_stated_once_by_the_notice_and_then_by_the_narration():
         handle_command(Player.of(cluster), {"type": "GoToTime", "at_ms": first.at_ms})
         handle_command(Player.of(cluster), {"type": "Dismiss"})
         Player.of(cluster).publish()
-        assert status.state["tone"] == "alarm"
+        assert status.state["is_violation"]
+        assert status.state["notice"] == line.state["text"]
         assert line.state["text"].startswith(f"{first.property} is violated ({first.section}): ")
 
 

@@ -32,16 +32,11 @@ LOOP = """with lab.slow_motion():
     cluster.client().set("town", "Bergen")
 """
 EDIT = f"(text) => {NOTEBOOK}.content.model.setMetadata('edit', text)"
-COMMANDS_OF_CTRL_S = """async () => {
-    const { commandExecuted } = window.jupyterapp.commands;
-    const executed = [];
-    const note = (_, command) => executed.push(command);
-    commandExecuted.connect(note);
-    const keys = { ctrlKey: true, key: "s", keyCode: 83, bubbles: true, cancelable: true };
-    document.activeElement.dispatchEvent(new KeyboardEvent("keydown", keys));
-    commandExecuted.disconnect(note);
-    await Promise.all(executed.map(({ result }) => result));
-    return executed.map(({ id }) => id);
+NOTE_SAVE = """() => {
+    window.hasRunSave = false;
+    window.jupyterapp.commands.commandExecuted.connect((_, { id }) => {
+        window.hasRunSave ||= id === "docmanager:save";
+    });
 }"""
 FIELD = "[data-field=text]"
 
@@ -49,8 +44,12 @@ FIELD = "[data-field=text]"
 def expect_saving(page: Page, jupyter: Jupyter) -> None:
     edit = uuid4().hex
     page.evaluate(EDIT, edit)
-    page.keyboard.press("Control+s")
-    wait_until(page, lambda: edit in (jupyter.folder / SHARED).read_text(encoding="utf-8"))
+
+    def saves() -> bool:
+        page.keyboard.press("Control+s")  # JupyterLab ignores it until an earlier save has ended.
+        return edit in (jupyter.folder / SHARED).read_text(encoding="utf-8")
+
+    wait_until(page, saves)
 
 
 @pytest.mark.parametrize(
@@ -68,27 +67,30 @@ def test_ctrl_s_saves_wherever_the_focus_is_in_a_lab(
             expect_saving(notebook, jupyter)
 
 
-def test_after_a_click_in_the_docked_lab_jupyterlab_acts_on_its_notebook(notebook: Page):
+def test_after_a_click_in_the_docked_lab_jupyterlab_acts_on_its_notebook(notebook: Page, jupyter: Jupyter):
     opened(notebook, DOCKED)
     server(notebook, "S1").click()
     for command in ("docmanager:save", "kernelmenu:interrupt", "kernelmenu:restart"):
         assert notebook.evaluate("(id) => window.jupyterapp.commands.isEnabled(id)", command)
     assert notebook.evaluate("document.activeElement.closest('.rl-lab') !== null")
     # JupyterLab's own command ignores a second press during a save, and knows read-only files.
-    assert notebook.evaluate(COMMANDS_OF_CTRL_S) == ["docmanager:save"]
+    notebook.evaluate(NOTE_SAVE)
+    expect_saving(notebook, jupyter)
+    assert notebook.evaluate("window.hasRunSave")
 
 
 def test_the_longest_delay_follows_the_shortest_and_a_dial_keeps_both(notebook: Page):
     opened(notebook, DOCKED)
     open_tab(notebook, "Links")
     notebook.locator("[data-matrix=S1-S2]").press("Enter")
-    notebook.locator("[data-field=shortest]").fill("120")
+    longest = notebook.locator(".rl-numbers [data-field=longest]")
+    notebook.locator(".rl-numbers [data-field=shortest]").fill("120")
     notebook.keyboard.press("Tab")
-    expect(notebook.locator("[data-field=longest]")).to_have_value("120", timeout=LIMIT_MS)
+    expect(longest).to_have_value("120", timeout=LIMIT_MS)
     notebook.locator("[aria-label='latency, ms']").fill("30")
     notebook.keyboard.press("Tab")
     expect(notebook.locator(".rl-sentence")).to_contain_text("From now on", timeout=LIMIT_MS)
-    expect(notebook.locator("[data-field=longest]")).to_have_value("120")
+    expect(longest).to_have_value("120")
 
 
 def test_ctrl_s_saves_after_a_click_in_a_quiz(notebook: Page, jupyter: Jupyter):

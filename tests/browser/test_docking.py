@@ -131,7 +131,7 @@ def test_a_lab_gets_half_the_window_whichever_pane_was_clicked_last(
             run_all(page)
             assert_halves(page, "Raft lab: first", "first.ipynb")
 
-            page.locator(TAB).click()  # so the next notebook opens in the lab's half
+            page.locator(TAB).click()
             page.evaluate(OPEN, "next.ipynb")
             page.wait_for_function(CURRENT_IS_CONNECTED, arg="next.ipynb", timeout=LIMIT_MS)
             page.evaluate(RUN_ALL, LIMIT_MS)

@@ -67,7 +67,9 @@ def test_ctrl_s_saves_wherever_the_focus_is_in_a_lab(
             expect_saving(notebook, jupyter)
 
 
-def test_after_a_click_in_the_docked_lab_jupyterlab_acts_on_its_notebook(notebook: Page, jupyter: Jupyter):
+def test_after_a_click_in_the_docked_lab_jupyterlab_acts_on_its_notebook(
+    notebook: Page, jupyter: Jupyter
+):
     opened(notebook, DOCKED)
     server(notebook, "S1").click()
     for command in ("docmanager:save", "kernelmenu:interrupt", "kernelmenu:restart"):

@@ -73,6 +73,8 @@ def test_each_step_fits_the_window_and_links_to_its_moment_without_loading_pytho
     for number, step in enumerate(story.steps, 1):
         if number > 1:
             expect(onward).to_be_hidden()
+            if story.steps[number - 2].hide_fates:
+                page.keyboard.press("ArrowRight")  # This one reveals the answer.
             page.keyboard.press("ArrowRight")  # with no click before it
             page.wait_for_url(f"**/{address}#{number}")
         arrives_at(page, step.caption)

@@ -128,7 +128,7 @@ def test_the_story_of_figure_8_asks_before_it_answers():
     story = figure_8()
     question, answer = story.steps[3:5]
     assert question.caption.endswith("May S1 commit it?")
-    assert question.hide_fates and not answer.hide_fates
+    assert (question.hide_fates, answer.hide_fates) == (True, False)
     assert question.at_ms == answer.at_ms
 
 

@@ -48,7 +48,9 @@ def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebo
     lab.keyboard.press("ArrowUp")
     lab.keyboard.press("Enter")
     expect(note).to_contain_text("Leader crash", timeout=LIMIT_MS)
-    expect(lab.locator("[data-run]")).to_have_text(["run 1", "Leader crash"], timeout=LIMIT_MS)
+    expect(lab.locator("[data-run]")).to_have_text(
+        ["run 1", "Split vote", "Leader crash"], timeout=LIMIT_MS
+    )
     assert printed(lab, "lab.cluster is cluster, cluster.scenario.actions[-1]").startswith(
         "True Crash("
     )

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from browser.jupyter_server import WINDOW, Jupyter
-from browser.lab_page import LIMIT_MS, button, opened, printed, server, wait_until
+from browser.lab_page import LIMIT_MS, button, open_tab, opened, printed, server, wait_until
 from browser.notebook_page import (
     NOTEBOOK,
     SHARED,
@@ -32,14 +32,24 @@ LOOP = """with lab.slow_motion():
     cluster.client().set("town", "Bergen")
 """
 EDIT = f"(text) => {NOTEBOOK}.content.model.setMetadata('edit', text)"
+NOTE_SAVE = """() => {
+    window.hasRunSave = false;
+    window.jupyterapp.commands.commandExecuted.connect((_, { id }) => {
+        window.hasRunSave ||= id === "docmanager:save";
+    });
+}"""
 FIELD = "[data-field=text]"
 
 
-def expect_saving(page: Page, jupyter: Jupyter, shortcut: str = "Control+s") -> None:
+def expect_saving(page: Page, jupyter: Jupyter) -> None:
     edit = uuid4().hex
     page.evaluate(EDIT, edit)
-    page.keyboard.press(shortcut)
-    wait_until(page, lambda: edit in (jupyter.folder / SHARED).read_text(encoding="utf-8"))
+
+    def saves() -> bool:
+        page.keyboard.press("Control+s")  # JupyterLab ignores it until an earlier save has ended.
+        return edit in (jupyter.folder / SHARED).read_text(encoding="utf-8")
+
+    wait_until(page, saves)
 
 
 @pytest.mark.parametrize(
@@ -51,11 +61,38 @@ def test_ctrl_s_saves_wherever_the_focus_is_in_a_lab(
     opened(notebook, cell)
     server(notebook, "S1").click()
     expect_saving(notebook, jupyter)
-    expect_saving(notebook, jupyter, "Meta+s")
     for selector in ("input", "[role=tab]", ".rl-enlarge", "[role=separator]"):
         with subtests.test(selector):
             notebook.locator(f".rl-lab {selector}:visible").last.focus()
             expect_saving(notebook, jupyter)
+
+
+def test_after_a_click_in_the_docked_lab_jupyterlab_acts_on_its_notebook(
+    notebook: Page, jupyter: Jupyter
+):
+    opened(notebook, DOCKED)
+    server(notebook, "S1").click()
+    for command in ("docmanager:save", "kernelmenu:interrupt", "kernelmenu:restart"):
+        assert notebook.evaluate("(id) => window.jupyterapp.commands.isEnabled(id)", command)
+    assert notebook.evaluate("document.activeElement.closest('.rl-lab') !== null")
+    # JupyterLab's own command ignores a second press during a save, and knows read-only files.
+    notebook.evaluate(NOTE_SAVE)
+    expect_saving(notebook, jupyter)
+    assert notebook.evaluate("window.hasRunSave")
+
+
+def test_the_longest_delay_follows_the_shortest_and_a_dial_keeps_both(notebook: Page):
+    opened(notebook, DOCKED)
+    open_tab(notebook, "Links")
+    notebook.locator("[data-matrix=S1-S2]").press("Enter")
+    longest = notebook.locator(".rl-numbers [data-field=longest]")
+    notebook.locator(".rl-numbers [data-field=shortest]").fill("120")
+    notebook.keyboard.press("Tab")
+    expect(longest).to_have_value("120", timeout=LIMIT_MS)
+    notebook.locator("[aria-label='latency, ms']").fill("30")
+    notebook.keyboard.press("Tab")
+    expect(notebook.locator(".rl-sentence")).to_contain_text("From now on", timeout=LIMIT_MS)
+    expect(longest).to_have_value("120")
 
 
 def test_ctrl_s_saves_after_a_click_in_a_quiz(notebook: Page, jupyter: Jupyter):

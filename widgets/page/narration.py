@@ -2,6 +2,8 @@
 
 from typing import Any
 
+from msgspec.structs import replace
+
 from raftcore.trace.run import Run
 from widgets.page.steps import step_states
 from widgets.play.frame import Frame
@@ -17,7 +19,11 @@ MAX_SENTENCES = 1_000
 
 
 def narrations_of(
-    run: Run, notable_events: NotableEvents, check_report: CheckReport
+    run: Run,
+    notable_events: NotableEvents,
+    check_report: CheckReport,
+    *,
+    may_hide_fates: bool = False,
 ) -> list[dict[str, Any]]:
     """The sentences, each with its times and with what it is about."""
     events = sorted(notable_events.all(), key=lambda event: event.position)
@@ -46,6 +52,9 @@ def narrations_of(
             "step_only": view.at_ms in step_only_times_ms,
             "subject": step_states(view, subject),
         }
+        if may_hide_fates:
+            frame = replace(frame_at(run, view.at_ms, check_report), hides_fates=True)
+            sentence["covered_text"] = narration_of(frame).text
         sentences.append(sentence)
     return sentences
 

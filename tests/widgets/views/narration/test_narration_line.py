@@ -122,7 +122,7 @@ def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: C
         )
 
 
-def test_a_violation_is_stated_once_by_the_notice_and_then_by_the_narration():
+def test_a_violation_is_stated_once_and_again_at_its_moment():
     cluster = PLANTED_BUGS["9"].reproduce()
     with Lab(cluster, playing=False):
         line = line_of(cluster)
@@ -132,7 +132,8 @@ def test_a_violation_is_stated_once_by_the_notice_and_then_by_the_narration():
         handle_command(Player.of(cluster), {"type": "GoToTime", "at_ms": first.at_ms})
         handle_command(Player.of(cluster), {"type": "Dismiss"})
         Player.of(cluster).publish()
-        assert status.state["tone"] == "alarm"
+        assert status.state["is_violation"]
+        assert status.state["notice"] == line.state["text"]
         assert line.state["text"].startswith(f"{first.property} is violated ({first.section}): ")
 
 
@@ -149,3 +150,31 @@ def test_a_violation_is_the_sentence_of_the_lab():
         state = StatusLine(cluster).state
     assert state["is_violation"]
     assert " is violated" in state["notice"]
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_violation_has_its_banner_after_a_step_too(seed: int):
+    rules = Rules(is_quorum=lambda _configuration, _servers: True)
+    cluster = Cluster(size=3, seed=seed, rules=rules)
+    with Lab(cluster, playing=False):
+        player, status = Player.of(cluster), StatusLine(cluster)
+        while not cluster.violations:
+            assert not status.state["is_violation"]
+            handle_command(player, {"type": "NextNotable"})
+            player.publish()
+        assert status.state["is_violation"]
+        assert status.state["notice"].startswith(cluster.violations[0].headline())
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_heal_is_told_while_two_servers_believe_they_lead(seed: int):
+    cluster = Cluster(size=3, seed=seed, config=FIGURE_2)
+    cluster.isolate(cluster.run_until_elected())
+    cluster.run_until(lambda cluster: len(cluster.view.leaders) == 2)
+    cluster.run_for(200)
+    cluster.heal()
+    source, line = FrameSource(Branch(1, cluster)), NarrationLine()
+    source.attach(line)
+    cluster.run_for(1)
+    source.publish(source.moment_at(None), LabState(playing=True), lambda show: show())
+    assert line.state["text"].startswith("All links work again")

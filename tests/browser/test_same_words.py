@@ -49,7 +49,7 @@ def page(browser: Browser) -> Iterator[Page]:
             content="#view .rl-commit { height: 270px } #view .rl-kv { height: 400px }"
         )
         for view_class in BUNDLES:
-            page.add_style_tag(content=view_class._css)
+            page.add_style_tag(content=view_class._styles)
         page.add_script_tag(content=get_plotlyjs())
         yield page
 

@@ -486,7 +486,7 @@ def test_an_endless_function_is_stopped_and_not_called_again(
 def test_plotly_is_in_the_shared_script_and_the_class_stays_unchanged(cluster: Cluster):
     plot = LivePlot(cluster)
     own_script = read_assets("js/dist/live_plot.js")
-    assert LivePlot._esm == own_script
+    assert LivePlot._bundle == own_script
     assert plot.code._esm.startswith("window.rlPackedPlotly")
     assert plot.code._esm.endswith(own_script)
 

@@ -30,8 +30,8 @@ class ChallengePanel(View):
     homework, it also shows the student's id and what is saved.
     """
 
-    _esm = read_assets("js/dist/challenge_panel.js")
-    _css = read_assets("course/challenge/challenge_panel.css")
+    _bundle = read_assets("js/dist/challenge_panel.js")
+    _styles = read_assets("course/challenge/challenge_panel.css")
 
     def __init__(self, start: Start, seed: int, student: str, saved_run: "SavedRun | None") -> None:
         self._start = start

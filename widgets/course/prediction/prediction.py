@@ -25,8 +25,8 @@ class PredictionView(View):
     is drawn above the question.
     """
 
-    _esm = read_assets("js/dist/prediction.js")
-    _css = read_assets("course/prediction/prediction.css")
+    _bundle = read_assets("js/dist/prediction.js")
+    _styles = read_assets("course/prediction/prediction.css")
 
     prediction: Prediction
     notice = ""

@@ -15,8 +15,8 @@ from widgets.views.caption.state import CaptionState, StepState
 class Caption(View):
     """Sends GoToStep, LeaveStory, CoverFates and Dismiss (play/commands.py)."""
 
-    _esm = read_assets("js/dist/caption.js")
-    _css = read_assets("views/caption/caption.css", "views/caption/stage.css")
+    _bundle = read_assets("js/dist/caption.js")
+    _styles = read_assets("views/caption/caption.css", "views/caption/stage.css")
 
     def inputs(self, frame: Frame) -> object:
         return frame.lab.story, has_arrived(frame), frame.lab.fates_covered

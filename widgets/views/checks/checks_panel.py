@@ -55,8 +55,8 @@ PRIVATE_STATE_ROW: InvariantState = {
 class ChecksPanel(View):
     """Sends GoToEvent (play/commands.py)."""
 
-    _esm = read_assets("js/dist/checks_panel.js")
-    _css = read_assets("js/list_panel.css", "views/checks/checks_panel.css")
+    _bundle = read_assets("js/dist/checks_panel.js")
+    _styles = read_assets("js/list_panel.css", "views/checks/checks_panel.css")
 
     def inputs(self, frame: Frame) -> object:
         return frame.check_report, hunted_violation(frame), frame.view.config.bandwidth_mbps

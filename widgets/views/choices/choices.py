@@ -27,8 +27,8 @@ class Choices(View):
         notice: Why the latest command was refused, or "".
     """
 
-    _esm = read_assets("js/dist/choices.js")
-    _css = read_assets("views/choices/choices.css")
+    _bundle = read_assets("js/dist/choices.js")
+    _styles = read_assets("views/choices/choices.css")
 
     model_path: ModelPath
     notice: str

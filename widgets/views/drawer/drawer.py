@@ -81,8 +81,8 @@ class Drawer(View):
     The browser opens and closes the panels itself, so that this works while the kernel computes.
     """
 
-    _esm = read_assets("js/dist/drawer.js")
-    _css = read_assets("views/drawer/drawer.css")
+    _bundle = read_assets("js/dist/drawer.js")
+    _styles = read_assets("views/drawer/drawer.css")
 
     def __init__(self, titles: tuple[str, ...]) -> None:
         self._titles = titles

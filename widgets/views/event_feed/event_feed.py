@@ -53,8 +53,8 @@ class EventFeed(View):
         layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.
     """
 
-    _esm = read_assets("js/dist/event_feed.js")
-    _css = read_assets("js/list_panel.css", "views/event_feed/event_feed.css")
+    _bundle = read_assets("js/dist/event_feed.js")
+    _styles = read_assets("js/list_panel.css", "views/event_feed/event_feed.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._lines: dict[str, deque[EventLine]] = {

@@ -25,8 +25,8 @@ MAX_CAUSE_LENGTH = 90
 class ForkTree(View):
     """Sends SelectRun, AskToDelete and GoToTime (play/commands.py)."""
 
-    _esm = read_assets("js/dist/fork_tree.js")
-    _css = read_assets("views/forks/fork_tree.css")
+    _bundle = read_assets("js/dist/fork_tree.js")
+    _styles = read_assets("views/forks/fork_tree.css")
 
     def view_state(self, frame: Frame) -> ForkTreeState:
         lab = frame.lab

@@ -13,8 +13,8 @@ from widgets.views.ring.ring import links
 class LinksPanel(View):
     """Sends SetLink, SetConfig and TakeActions (play/commands.py)."""
 
-    _esm = read_assets("js/dist/links_panel.js")
-    _css = read_assets("js/list_panel.css", "views/links/links_panel.css")
+    _bundle = read_assets("js/dist/links_panel.js")
+    _styles = read_assets("js/list_panel.css", "views/links/links_panel.css")
 
     def _handle(self, command: UiCommand) -> None:
         """SetConfig sets every link, so a dial restores those with a setting of their own."""

@@ -14,8 +14,8 @@ MAX_ROWS = 60
 class MessagesPanel(View):
     """Sends actions on messages, alone or several in a TakeActions (play/commands.py)."""
 
-    _esm = read_assets("js/dist/messages_panel.js")
-    _css = read_assets("js/list_panel.css", "views/messages/messages_panel.css")
+    _bundle = read_assets("js/dist/messages_panel.js")
+    _styles = read_assets("js/list_panel.css", "views/messages/messages_panel.css")
 
     def view_state(self, frame: Frame) -> MessagesState:
         view = frame.view

@@ -29,8 +29,8 @@ RECENT_MS = 150.0
 class NarrationLine(View):
     """Sends PreviousNotable, NextNotable and questions (play/commands.py)."""
 
-    _esm = read_assets("js/dist/narration.js")
-    _css = read_assets("views/narration/narration.css")
+    _bundle = read_assets("js/dist/narration.js")
+    _styles = read_assets("views/narration/narration.css")
 
     def show(self, frame: Frame) -> None:
         """Under a workload, wait for the logs, so that they have the entry that is named."""

@@ -82,8 +82,8 @@ class PlaybackBar(View, PlayerTraits):
     recipes = traitlets.List([dict(recipe_state(recipe)) for recipe in RECIPES.values()]).tag(
         sync=True
     )
-    _esm = read_assets("js/dist/playback_bar.js")
-    _css = read_assets(
+    _bundle = read_assets("js/dist/playback_bar.js")
+    _styles = read_assets(
         "views/playback/playback_bar.css",
         "views/playback/scrubber.css",
         "views/playback/recipes.css",

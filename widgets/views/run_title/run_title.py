@@ -9,8 +9,8 @@ from widgets.views.run_title.state import RunTitleState
 class RunTitle(View):
     """Sends SelectRun and StopComparing (play/commands.py)."""
 
-    _esm = read_assets("js/dist/run_title.js")
-    _css = read_assets("views/run_title/run_title.css")
+    _bundle = read_assets("js/dist/run_title.js")
+    _styles = read_assets("views/run_title/run_title.css")
 
     def view_state(self, frame: Frame) -> RunTitleState:
         if frame.lab.compared_run is None:  # A constant state is sent only once.

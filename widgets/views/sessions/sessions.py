@@ -25,8 +25,8 @@ MAX_SESSIONS_READ = 200
 class Sessions(View):
     """The latest sessions and reads, and the leases."""
 
-    _esm = read_assets("js/dist/sessions.js")
-    _css = read_assets("js/list_panel.css", "views/sessions/sessions.css")
+    _bundle = read_assets("js/dist/sessions.js")
+    _styles = read_assets("js/list_panel.css", "views/sessions/sessions.css")
 
     def __init__(self, run: Run | None = None) -> None:
         self._served_reads: list[ReadServed] = []

@@ -24,8 +24,8 @@ The rest has the messages that are still in flight, or what happened next.
 class SpaceTimePanel(View):
     """Sends GoToTime and GoToEvent (play/commands.py)."""
 
-    _esm = read_assets("js/dist/space_time_panel.js")
-    _css = read_assets("views/space_time/space_time_panel.css")
+    _bundle = read_assets("js/dist/space_time_panel.js")
+    _styles = read_assets("views/space_time/space_time_panel.css")
 
     def inputs(self, frame: Frame) -> object:
         return frame.run, frame.position, frame.end_ms, frame.view.at_ms

@@ -12,6 +12,7 @@ from raftcore._support.reprs import short_repr, summary
 from raftcore.arguments.paths import check_export_path
 from raftcore.arguments.public import public_class
 from raftcore.arguments.scalars import int_argument
+from raftcore.checks.monitor import check_trace
 from raftcore.cluster.control.run_control import control_of
 from raftcore.cluster.control.run_switching import public_cluster
 from raftcore.errors import ConfigError
@@ -150,11 +151,12 @@ class Story:
 def _steps_by_term(run: Run) -> list[Step]:
     # A lab opens faster without the tools for testing.
     from raftcore.told_runs.chapter import captions  # noqa: PLC0415
-    from raftcore.told_runs.teller import tell_terms  # noqa: PLC0415
+    from raftcore.told_runs.teller import tell_terms, violation_notes  # noqa: PLC0415
 
     timed_texts = list(control_of(run).captions) if isinstance(run, Cluster) else []
     told_ms = timed_texts[-1][0] if timed_texts else -inf  # The cluster may have run on since then.
-    passages = captions(tell_terms(run.trace))
+    notes = violation_notes(check_trace(run.trace, run.scenario.config))
+    passages = captions(tell_terms(run.trace, notes=notes))
     timed_texts += [
         (passage.at_ms, passage.text) for passage in passages if passage.at_ms > told_ms
     ]

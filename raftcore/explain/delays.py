@@ -161,7 +161,8 @@ def _is_slow(view: ClusterView, duration_ms: float, healthy_ms: float) -> bool:
 
 def _is_catching_up(view: ClusterView, leader: ServerView, server: ServerView) -> bool:
     """Whether a server lacks committed entries that the leader is sending to it."""
-    if view.has_nodes or view.replaced_rules:  # it may never get them
+    if view.has_nodes or view.replaced_rules or server.id not in leader.progress:
+        # It may never get them.
         return False
     if view.commit_record.is_lost(server.log, server.last_applied):  # it may refuse them forever
         return False

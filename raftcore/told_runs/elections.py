@@ -85,7 +85,10 @@ class Elections:
                 server = self._trace.view_after(position + 1).servers[event.target]
                 candidacy = self._latest.get((server.id, server.current_term))
                 if candidacy and server.role is CANDIDATE:
-                    candidacy.votes = len(arrived_votes(server).counted_voters)
+                    arrived = arrived_votes(server)
+                    candidacy.votes = len(arrived.counted_voters)
+                    is_split = len({group.is_met for group in arrived.groups}) > 1
+                    candidacy.joint_votes = arrived if is_split else None
 
     def _win(self, position: int) -> Won:
         outcome = outcomes.win_at(self._trace, position)

@@ -13,7 +13,7 @@ from raftcore.facts import outcomes
 from raftcore.facts.tallies import Tally
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, Index, ServerId, Term
-from raftcore.vocabulary.events import Completed, Halted
+from raftcore.vocabulary.events import Completed, Halted, MembershipChangeEnded, TransferEnded
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry
 from raftcore.vocabulary.reasons import Reason
@@ -52,7 +52,8 @@ class Candidacy(Struct):
     """An election, as it has turned out by the end of the story.
 
     `votes` are those that have arrived, with its own. A vote of a supporter may not arrive.
-    `refusers` are those that have refused by the end of its stretch.
+    `refusers` are those that have refused by the end of its stretch. `joint_votes` are its votes
+    if only one group of a joint configuration has given it a majority.
     """
 
     server: ServerId
@@ -61,6 +62,7 @@ class Candidacy(Struct):
     votes: int = 1
     refusers: list[ServerId] = []
     has_supporter: bool = False
+    joint_votes: Tally | None = None
 
 
 class Lost(Struct):
@@ -212,7 +214,7 @@ class Installed(Struct):
 class Answered(Struct):
     answer: Completed
     server: ServerId | None
-    sent_before: Literal["its crash", "the partition"] | None
+    sent_before: Literal["its crash", "the partition", "it stepped down"] | None
     is_superseded: bool = False
     """Whether the server still leads, although a later term has been won."""
 
@@ -228,7 +230,8 @@ class Note(Struct):
 Fault: TypeAlias = Acted | Rebooted | CutOff
 Election: TypeAlias = Candidacy | Lost | Won | SteppedDown
 LogChange: TypeAlias = Replicated | Overwritten | Committed | Deleted | Appended | Installed
-Incident: TypeAlias = Fault | Election | LogChange | Missed | Answered | Halted | Note
+Ending: TypeAlias = Answered | Halted | MembershipChangeEnded | TransferEnded
+Incident: TypeAlias = Fault | Election | LogChange | Missed | Ending | Note
 
 
 class Stretch(Struct):

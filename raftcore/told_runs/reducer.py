@@ -124,7 +124,7 @@ class _Reducer:
                 self._take_action(live_action, live_action.describe())
             case ev.LinkChanged():
                 self._take_link(event)
-            case ev.Halted():
+            case ev.Halted() | ev.MembershipChangeEnded() | ev.TransferEnded(done=False):
                 self.state(event)
             case ev.RoleChanged():
                 self._take_role(event)
@@ -138,7 +138,7 @@ class _Reducer:
                 self._note_delivery(event)
             case ev.MessageDropped():
                 self._note_failure(event.source, event.target, event.message, event.reason)
-            case ev.Completed() if self._has_details and event.ok is not None:
+            case ev.Completed() if self._has_details:
                 self.state(self._answer(event))
             case ev.ServerEvent() if type(event) in LOG_EVENTS and self._view.reports_logs:
                 self._take_log_event(event)
@@ -249,11 +249,16 @@ class _Reducer:
     def _answer(self, event: ev.Completed) -> incidents.Answered:
         route = self._trace.view_after(self.position + 1).routes.get(event.client)
         name = route.answered_by if route else None
+        if event.ok is None:
+            return incidents.Answered(event, None, None)
         if name and not self._view.servers[name].alive:
             return incidents.Answered(event, name, "its crash")
         sent_position = self._answer_positions.get((name, event.client), self.position)
         if sent_position < self._cut_positions.get(name, 0):
             return incidents.Answered(event, name, "the partition")
+        has_led = name and self._trace.view_after(sent_position).servers[name].role is LEADER
+        if name and has_led and self._view.servers[name].role is not LEADER:
+            return incidents.Answered(event, name, "it stepped down")
         terms = [leader.current_term for leader in self._view.leaders if leader.id == name]
         is_superseded = any(term < self._view.last_elected_term for term in terms)
         return incidents.Answered(event, name, None, is_superseded)

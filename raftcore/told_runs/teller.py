@@ -1,8 +1,9 @@
 """Tells a run term by term: it words the incidents, and begins a chapter at each win."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import chain
 
+from raftcore.checks.violation import Violation
 from raftcore.told_runs import incidents
 from raftcore.told_runs.chapter import Chapter, Passage, as_sentence, describe_logs
 from raftcore.told_runs.reducer import reduce_trace
@@ -58,6 +59,16 @@ def tell_terms(
             latest_end = max(latest_end, stretch.end)
             passages.append(_passage(trace[latest_end].at_ms, clauses, stretch.incidents[0]))
     return chapters
+
+
+def violation_notes(violations: Iterable[Violation]) -> list[incidents.Note]:
+    """A note for the first violation of each property, in their order."""
+    notes: dict[str, incidents.Note] = {}
+    for violation in violations:
+        text = f"{violation.headline()}: {violation.sentence.removesuffix('.')}."
+        note = incidents.Note(violation.at_ms, violation.evidence[-1] + 1, text)
+        notes.setdefault(violation.property, note)
+    return sorted(notes.values(), key=lambda note: note.position)
 
 
 def _passage(at_ms: float, clauses: list[str], incident: incidents.Incident) -> Passage:

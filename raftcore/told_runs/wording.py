@@ -70,6 +70,13 @@ def word(incident: incidents.Incident, size: int, has_details: bool) -> str:
         case ev.Halted():
             first_clause = re.split(r"[.:;,] ", incident.reason)[0]
             text = f"{incident.server} halts: {first_clause}".removesuffix(".")
+        case ev.TransferEnded(server=name, target=target):
+            text = f"{name}'s transfer of leadership to {target} has failed"
+        case ev.MembershipChangeEnded(why=""):
+            text = "the membership change is complete"
+        case ev.MembershipChangeEnded(server=name, why=why):
+            # Another leader may still complete it, so it has not necessarily failed.
+            text = f"{name}'s work on the membership change ends: {why.partition(';')[0]}"
         case incidents.Candidacy():
             remark = ", which is not decided yet" if incident.outcome == "open" else ""
             text = f"{incident.server} starts an election for term {incident.term}{remark}"
@@ -82,14 +89,8 @@ def word(incident: incidents.Incident, size: int, has_details: bool) -> str:
             template = STEP_DOWNS["election" if incident.tells_election else step_down.reason]
             source = step_down.source or "another server"
             text = template.format(server=step_down.server, term=step_down.term, source=source)
-        case incidents.Answered(server=name, answer=answer):
-            moment = (
-                f", in a reply sent before {incident.sent_before}," if incident.sent_before else ""
-            )
-            opening = f"{name} tells {answer.client}" if name else f"{answer.client} is told"
-            if incident.is_superseded:
-                opening = f"the old leader {opening}"
-            text = f"{opening}{moment} that {describe_answer(answer)}"
+        case incidents.Answered():
+            text = _answered(incident)
         case _:
             text = _log_incident(incident, size, has_details)
     return text
@@ -120,6 +121,22 @@ def _log_incident(
     return text
 
 
+def _answered(incident: incidents.Answered) -> str:
+    answer = incident.answer
+    name = incident.server
+    if answer.ok is None:
+        outcome = "without an answer" if answer.attempts else "before it could send it"
+        return f"{answer.client} gives up on {short_command(answer.command)}, {outcome}"
+    if incident.sent_before == "it stepped down":
+        opening = f"a reply that {name} sent while it led tells {answer.client}"
+    elif incident.sent_before:
+        opening = f"{name} tells {answer.client}, in a reply sent before {incident.sent_before},"
+    else:
+        opening = f"{name} tells {answer.client}" if name else f"{answer.client} is told"
+    subject = "the old leader " if incident.is_superseded else ""
+    return f"{subject}{opening} that {describe_answer(answer)}"
+
+
 def _cut_off(cut: incidents.CutOff) -> str:
     names = join_with_and(
         f"{name} (which is down)" if name in cut.down else name for name in cut.servers
@@ -143,19 +160,37 @@ def _lost(incident: incidents.Lost) -> str:
         period = f"terms {terms[0]} {'and' if len(terms) == 2 else 'to'} {terms[-1]}"
     if len(losses) == 1:
         text = f"{names[0]} starts an election for {period}, but does not win it"
-        if refusers := sorted_naturally(set(losses[0].refusers)):
-            text += f". {with_verb(refusers, 'refuses', 'refuse')} to vote for it"
-        return text
-    verb = "wins" if len(names) == 1 else "win"
-    text = f"{with_verb(names, 'starts', 'start')} elections for {period}, but {verb} none of them"
-    if not any(loss.refusers for loss in losses):
-        return text
+    else:
+        verb = "wins" if len(names) == 1 else "win"
+        subject = with_verb(names, "starts", "start")
+        text = f"{subject} elections for {period}, but {verb} none of them"
+    return f"{text}. {_why_lost(losses)}"
+
+
+def _why_lost(losses: list[incidents.Candidacy]) -> str:
+    for loss in losses:
+        if loss.joint_votes:
+            return (
+                f"In term {loss.term}, {loss.server} has the votes of {_share(loss.joint_votes)}, "
+                "but needs a majority of both"
+            )
+    is_single = len(losses) == 1
+    if is_single and (refusers := sorted_naturally(set(losses[0].refusers))):
+        return f"{with_verb(refusers, 'refuses', 'refuse')} to vote for it"
     if not any(loss.has_supporter for loss in losses):
-        return f"{text}. None gets the vote of another server"
+        return (
+            "It gets no vote of another server"
+            if is_single
+            else "None gets the vote of another server"
+        )
     most_votes = max(loss.votes for loss in losses)
     if most_votes == 1:
-        return f"{text}. No vote of another server arrives in time"
-    return f"{text}. None gets more than {most_votes} votes"
+        return "No vote of another server arrives in time"
+    return (
+        f"It gets only {most_votes} votes"
+        if is_single
+        else f"None gets more than {most_votes} votes"
+    )
 
 
 def _won(win: incidents.Won, size: int) -> str:

@@ -214,6 +214,7 @@ def starts_an_election(story: Telling, name: str, term: int) -> None:
 @claim("<S> starts an election for term <N>, but does not win it")
 def does_not_win(story: Telling, name: str, term: int) -> None:
     need(not _role_changes(story, name, "leader", [term]), f"{name} wins term {term}")
+    story.candidacies = [(name, term)]
 
 
 @claim("<SS> starts? elections for terms? <N>(?: (?:and|to) <N>)?(, but wins? none)?")
@@ -227,7 +228,7 @@ def start_elections(
     story.candidacies = [(name, term) for name in servers for term in span]
 
 
-@claim("None gets (?:more than <N> votes|the vote of another server)")
+@claim("(?:None|It) gets (?:(?:more than|only) <N> votes|(?:the|no) vote of another server)")
 def get_few_votes(story: Telling, most: int | None) -> None:
     """It is about the candidacies up to this passage, and votes that arrive while they last."""
     account = story.account

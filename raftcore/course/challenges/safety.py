@@ -11,7 +11,7 @@ from raftcore.bugs.replication import count_any_term
 from raftcore.cluster.api.cluster import Cluster
 from raftcore.cluster.control.scripting import owns_clock, run_until_view
 from raftcore.consensus.rule_table import Rules
-from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
+from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.course.challenges.judges import StepViews, judge_lost_write, removed_entries
 from raftcore.course.challenges.wrong_rules import vote_for_all, vote_for_any_log
 from raftcore.facts.logs import has_entry
@@ -110,11 +110,9 @@ def judge_figure_8_e(start: ClusterView) -> Judge:
     """Solved when index 2 is committed with its entry from term 2, rather than S5's entry."""
     while True:
         event, view = yield "Entry 2 of term 2 is not committed"
-        if (
-            isinstance(event, Committed)
-            and event.index > 1
-            and view.servers[event.server].log.term_at(2) == 2
-        ):
+        if isinstance(event, Committed) and event.index > 1:
+            if view.servers[event.server].log.term_at(2) != 2:
+                raise GoalMissed("Another entry is committed at index 2, so this one is lost.")
             return f"Entry 2 is committed, since entry {event.index} of a new term follows it"
 
 

@@ -287,20 +287,29 @@ def _tell_harm(counterexample: Counterexample, cluster: Cluster, rules: Rules) -
         end = violation.evidence[-1] + 1
     notes = _departure_notes(Departures(cluster.scenario, rules, end_ms), violation)
     chapters = tell_terms(cluster.trace, end, inf, notes)
-    lines = [fill(harm), "", fill(_describe_setting(counterexample, cluster, rules))]
-    lines += map(str, chapters)
-    for name in _needless_changes(counterexample, rules):
-        lines.append(fill(f"This run does the same harm without the change to {name}."))
+    setting = _describe_setting(counterexample, cluster, rules)
+    remarks = [
+        f"This run does the same harm without the change to {name}."
+        for name in _needless_changes(counterexample, rules)
+    ]
+    lines = [fill(harm), "", fill(setting), *map(str, chapters), *map(fill, remarks)]
     if is_stuck:
         ending = _describe_standstill(cluster, end_ms)
         harm += f" {ending}"
+        remarks.append(
+            f"Nothing unsafe was found in {len(RUNS)} random runs, but that is not a proof."
+        )
         lines += [
             fill(f"From here on, no fault occurs, and no write succeeds. {ending}"),
             "",
-            fill(f"Nothing unsafe was found in {len(RUNS)} random runs, but that is not a proof."),
+            fill(remarks[-1]),
         ]
     told = [(passage.at_ms, passage.text) for passage in captions(chapters)]
-    simulation_of(cluster).captions = [*told, (violation.at_ms, harm)]
+    simulation_of(cluster).captions = [
+        (0.0, setting),
+        *told,
+        (violation.at_ms, " ".join([harm, *remarks])),
+    ]
     return "\n".join(lines)
 
 

@@ -93,8 +93,9 @@ def waits(call: RecordedCall) -> bool:
 
 
 EARLIER_TERM = (
-    "a majority has only entries of terms before {me.current_term}, "
-    "and a majority alone does not keep a later leader from replacing them"
+    "a majority has only entries of terms before {me.current_term}, and Raft never commits those "
+    "by counting. A later leader could replace some such entries (Figure 8). One that every server "
+    "has is safe, but Raft does without that shortcut"
 )
 
 VOTERS = "an entry must be stored by {me.configuration:quorum}"

@@ -50,7 +50,7 @@ KNOWN = (
     "{me.id} already knows that {request.follower_id} has the entries up to index "
     "{request.match_index}"
 )
-REFUSED = "{request.follower_id} does not have the leader's entry {request.prev_log_index}"
+REFUSED = "{request.follower_id} did not have the leader's entry {request.prev_log_index}"
 UNCONFIRMED = "a refusal does not say which entries {request.follower_id} has"
 LATE = "the reply confirms no new entries of {request.follower_id}"
 STORED = "{request.follower_id} has all entries up to index {request.match_index}"

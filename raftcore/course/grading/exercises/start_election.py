@@ -83,7 +83,7 @@ START_ELECTION = Exercise(
         Criterion("Start the next term", NEXT_TERM, "§5.2", 3, always, ("left me.current_term =",)),
         Criterion(
             "Become a candidate",
-            "nobody leads the new term yet",
+            "it knows no leader of the new term",
             "§5.2",
             3,
             always,

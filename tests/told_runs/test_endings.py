@@ -1,0 +1,101 @@
+"""Whatever a told run begins, it tells to its end, and in the order of the messages."""
+
+import re
+from contextlib import suppress
+from functools import cache
+from math import inf
+from random import Random
+
+import pytest
+from helpers.seeds import seeds
+
+from raftcore import Cluster, ControlError
+from raftcore.bugs import PLANTED_BUGS
+from raftcore.told_runs.teller import tell_terms
+from raftcore.vocabulary import events as ev
+from widgets import Story
+
+every_run = pytest.mark.parametrize("seed", seeds(25, weekly=500))
+
+
+@cache
+def told_run(seed: int) -> tuple[Cluster, list[str]]:
+    random = Random(seed)
+    cluster = Cluster(random.choice([3, 5]), seed, client_limit_ms=500, checks=False)
+    cluster.run_until_converged()
+    for number in range(random.randint(2, 6)):
+        server = random.choice(cluster.server_ids)
+        cluster.submit(f"SET x {number}", client=f"C{number % 2 + 1}")
+        cluster.run_for(random.uniform(20, 130))
+        actions = [
+            cluster.transfer_leadership,
+            cluster.time_out,
+            cluster.crash,
+            cluster.remove_server,
+        ]
+        with suppress(ControlError):
+            random.choice([*actions, cluster.time_out, lambda _: cluster.add_server()])(server)
+        cluster.run_for(random.choice([5, 60, 400]))
+    cluster.run_for(random.choice([0, 1_500]))
+    chapters = tell_terms(cluster.trace, max_commands=inf)
+    return cluster, [passage.text for chapter in chapters for passage in chapter.passages]
+
+
+def events_of(cluster: Cluster, kind: type) -> list:
+    return [event for event in cluster.trace if type(event) is kind]
+
+
+@every_run
+def test_only_a_leader_tells_a_client_of_its_write(seed: int):
+    leaders = set()
+    for text in told_run(seed)[1]:
+        leaders |= set(re.findall(r"Term \d+: (S\d+) wins", text))
+        leaders -= set(re.findall(r"(S\d+)[^.]* steps down", text))
+        for name in re.findall(r"(S\d+) tells C\d+ that", text):
+            assert name in leaders, text
+
+
+@every_run
+def test_transfers_changes_and_commands_are_told_to_their_ends(seed: int):
+    cluster, passages = told_run(seed)
+    text = " ".join(passages)
+    failed_transfers = [event for event in events_of(cluster, ev.TransferEnded) if not event.done]
+    assert len(re.findall("transfer of leadership to S\\d+ has failed", text)) == len(
+        failed_transfers
+    )
+    changes = events_of(cluster, ev.MembershipChangeEnded)
+    assert text.count("change is complete") == sum(not change.why for change in changes)
+    assert len(re.findall("membership change (is complete|ends)", text)) == len(changes)
+    for answer in events_of(cluster, ev.Completed):
+        ending = "has succeeded" if answer.ok else "has failed" if answer.ok is False else ""
+        command = f"SET x {answer.command.value}"
+        assert (f"{command} {ending}" if ending else f"gives up on {command}") in text
+
+
+@every_run
+def test_a_lost_election_says_why(seed: int):
+    for text in told_run(seed)[1]:
+        assert not re.search(r"(does not win it|none of them)\.$", text), text
+
+
+@pytest.mark.parametrize("seed", seeds(3, weekly=30))
+def test_a_majority_of_only_the_old_voters_is_named(seed: int):
+    cluster = Cluster(3, seed)
+    leader = cluster.servers[cluster.run_until_converged()]
+    new_servers = [cluster.create_server(), cluster.create_server()]
+    cluster.change_membership([cluster.followers[0], *new_servers])
+    cluster.run_until(lambda: cluster.view.servers[leader.id].configuration.is_joint)
+    cluster.crash(new_servers)
+    cluster.run_for(200)
+    cluster.crash(leader)
+    cluster.run_for(1_000)
+    assert re.search(r"2 of 3 old and 1 of 3 new.*both", Story("Joint", cluster).steps[-1].caption)
+
+
+@pytest.mark.parametrize("number", ["1", "2", "9"])
+def test_the_story_of_a_staged_run_names_what_it_violates(number: str):
+    bug = PLANTED_BUGS[number]
+    cluster = bug.reproduce()
+    text = " ".join(step.caption for step in Story("A bug", cluster).steps)
+    assert cluster.violations
+    assert all(violation.property in text for violation in cluster.violations)

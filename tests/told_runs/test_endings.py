@@ -14,6 +14,7 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.told_runs.teller import tell_terms
 from raftcore.vocabulary import events as ev
 from widgets import Story
+from widgets.play.branch import Branch
 
 every_run = pytest.mark.parametrize("seed", seeds(25, weekly=500))
 
@@ -29,6 +30,7 @@ def told_run(seed: int) -> tuple[Cluster, list[str]]:
         cluster.run_for(random.uniform(20, 130))
         actions = [
             cluster.transfer_leadership,
+            lambda name: (cluster.transfer_leadership(name), cluster.crash(name)),
             cluster.time_out,
             cluster.crash,
             cluster.remove_server,
@@ -43,6 +45,11 @@ def told_run(seed: int) -> tuple[Cluster, list[str]]:
 
 def events_of(cluster: Cluster, kind: type) -> list:
     return [event for event in cluster.trace if type(event) is kind]
+
+
+def test_the_runs_include_failed_transfers():
+    runs = [told_run(seed)[0] for seed in range(25)]
+    assert sum(not end.done for run in runs for end in events_of(run, ev.TransferEnded)) >= 3
 
 
 @every_run
@@ -99,3 +106,12 @@ def test_the_story_of_a_staged_run_names_what_it_violates(number: str):
     text = " ".join(step.caption for step in Story("A bug", cluster).steps)
     assert cluster.violations
     assert all(violation.property in text for violation in cluster.violations)
+
+
+@every_run
+def test_the_steps_stop_at_a_failed_transfer(seed: int):
+    cluster = told_run(seed)[0]
+    stops = {stop.position for stop in Branch(1, cluster).notable_events.all()}
+    for position, event in enumerate(cluster.trace):
+        if type(event) is ev.TransferEnded and not event.done:
+            assert position in stops

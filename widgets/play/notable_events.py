@@ -388,6 +388,7 @@ class NotableEvents(TraceReader[_Savepoint]):
     - Catching up: a follower gets entries that it had refused or that are already committed, or a
       restarted server rebuilds its store.
     - Faults, other actions such as repairs, membership changes with their commits, and violations.
+    - A transfer of leadership, and its failure.
     """
 
     def __init__(self, trace: Trace) -> None:
@@ -626,6 +627,8 @@ class NotableEvents(TraceReader[_Savepoint]):
                 if server in context.leaderships.current:
                     context.configuration_index = index
                 return "membership" if index and server in context.leaderships.current else None
+            case events.TransferEnded(done=False):  # After a success, the election is notable.
+                return "membership"
             case events.Acted(action=action):
                 return self._absorb_action(action)
         return None

@@ -28,6 +28,7 @@ from raftcore.vocabulary.events import (
     SnapshotInstalled,
 )
 from raftcore.vocabulary.reasons import Reason
+from widgets.course import Challenge
 
 COMMANDS = ("SET x 1", "APPEND x 2", "GET x", Get("x", mode=ReadMode.STALE))
 TIMINGS = (
@@ -213,3 +214,11 @@ def test_the_goal_line_does_not_say_nobody_leads_while_a_server_leads() -> None:
     cluster.time_out("S3")
     cluster.run_until(lambda cluster: "S3" in cluster.view.leaders)
     assert verify(cluster, "Chosen leader").text == "S3 leads, but no majority follows it"
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_figure_8_e_says_when_its_entry_is_lost_for_good(seed: int):
+    cluster = Challenge("Figure 8 (e)", seed=seed).cluster
+    cluster.time_out("S5")
+    cluster.run_for(300)
+    assert "this one is lost" in verify(cluster, "Figure 8 (e)", seed=seed).text

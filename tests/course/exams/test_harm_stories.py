@@ -139,3 +139,21 @@ def test_a_read_that_is_handed_on_as_a_stale_one_is_answered_at_once(has_committ
     assert departure.text == Mentions(
         "gets GET x from … answer from its store at once … In Raft … heartbeat … still leads"
     )
+
+
+def median_of_next_index(me):
+    sent = sorted([peer.next_index - 1 for peer in me.progress.values()] + [me.log.last_index])
+    index = sent[(len(sent) - 1) // 2]
+    if index > me.commit_index and me.log.term_at(index) == me.current_term:
+        me.commit_to(index)
+
+
+@pytest.mark.parametrize("rule", [median_of_next_index, never_commit])
+def test_a_story_keeps_the_caveats_of_the_text(rule):
+    answer = what_breaks(Rules(advance_commit_index=rule))
+    captions = " ".join(step.caption for step in Story("A change", answer.cluster).steps)
+    caveats = [
+        words for words in ("pipelin", "not a proof") if words in " ".join(answer.text.split())
+    ]
+    assert caveats
+    assert all(words in captions for words in caveats)

@@ -149,3 +149,17 @@ def test_trying_gives_the_reason_and_the_values_of_the_grade(
     assert reason
     assert without_numbers(reason) in without_numbers(compared(number, name).first_difference)
     assert any(field in given for given, _ in difference.given)
+
+
+def also_commit_what_all_have(me):
+    stored = sorted([peer.match_index for peer in me.progress.values()] + [me.synced_index])
+    on_majority = stored[(len(stored) - 1) // 2]
+    if on_majority > me.commit_index and me.log.term_at(on_majority) == me.current_term:
+        me.commit_index = on_majority
+    me.commit_index = max(me.commit_index, stored[0])
+
+
+def test_a_safe_shortcut_is_called_safe() -> None:
+    """An entry that every server has can't be replaced (§5.4.2)."""
+    report = " ".join(str(grade(advance_commit_index=also_commit_what_all_have)).split())
+    assert "every server has is safe, but Raft does without" in report, report

@@ -340,6 +340,10 @@ STATEMENTS: dict[str, Check] = {
     "<S> has yet to hear that": lambda t, s: any(
         t.state[s].commit_index < state.commit_index for state in t.state.values()
     ),
+    "<S> has not heard that, and is not a member": lambda t, s: (
+        any(t.state[s].commit_index < state.commit_index for state in t.state.values())
+        and any(s not in state.configuration.members for state in t.state.values())
+    ),
     "<S>, the leader of term <N>": lambda t, s, term: t.has_role(s, LEADER, term),
     "The command has taken effect": lambda t: any(map(t.has_applied, t.servers)),
     "Entry <N> is a repeat": lambda t, index: any(
@@ -485,7 +489,7 @@ PREDICATES: dict[str, Check] = {
     "do(?:es)? not follow it": lambda t, s: s not in t.followers(),
     "<has> a more up-to-date log": lambda t, s: s in t.ahead(),
     "<is> in a later term(?! than)": lambda t, s: s in t.later(),
-    "(?:<has> not answered yet|refused (?:after|because))": lambda t, s: (
+    r"(?:<has> not answered (?:yet|\(request)|refused (?:after|because))": lambda t, s: (
         s in t.reached() - (t.me.pre_votes or t.me.votes)
     ),
     r"<has> (agreed|refused) \(reply (on its way|lost)": lambda t, s, verb, place: (
@@ -510,7 +514,7 @@ GENERAL_STATEMENTS = (
     r"Raft retries requests that get no reply\.",
     r"With check_quorum, a leader steps down if no majority answers it .*",
     r"A vote needs a sync, but the shortest election timeout is .*",
-    r"<S> must delete it if that leader's entries reach it\.",
+    r"(?:In Raft, )?<S> must delete it if that leader's entries reach it\.",
     r"Crash a removed server, or turn on pre_vote\.",
     r"<S> may lack committed entries\.",
 )

@@ -1,5 +1,7 @@
 """Claims about a state: those of Why?, the status sentence, the band and the ring."""
 
+from math import inf
+
 from wording import fault_claims
 from wording.account import Arrived, Flight, Server, confirmed_index
 from wording.claims import Claims, listed, need
@@ -245,6 +247,14 @@ def have_not_answered(scene: Scene, voters: set[str]) -> None:
         replies = [it for it in _replies(scene, voter) if it.message.term >= scene.me.term]
         has_answered = any(it.handled <= scene.end for it in replies)
         need(not has_answered or scene.me.is_syncing, f"the answer of {voter} has arrived")
+
+
+@claim(r"<SS> <has> not answered \(request or reply lost\)")
+def will_not_answer(scene: Scene, voters: set[str]) -> None:
+    for voter in voters:
+        replies = scene.account.vote_replies(scene.subject, scene.me.term)
+        arrives = any(it.source == voter and it.handled < inf for it in replies)
+        need(scene.asks_for_pre_votes or not arrives, f"an answer of {voter} arrives")
 
 
 @claim(r"<SS> <has> (agreed|refused) \(reply (on its way|lost)\)")

@@ -71,6 +71,7 @@ def test_a_voter_that_has_not_answered_yet_answers(seed: int):
         with suppress(ControlError):
             cluster.restart(name)
         cluster.run_for(random.choice([0, 0.5, 4]))
+    cluster.run_for(random.choice([0, 0, 7, 11.5]))  # A voter may be saving its vote.
     text = why_no_leader(cluster.view)
     cluster.run_for(100)
     voters = set(cluster.recording.messages.query("kind == 'RequestVoteReply'")["source"])

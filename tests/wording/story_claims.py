@@ -534,7 +534,7 @@ def _tell_misses(
     owner, _, what = what.rpartition("'s ")
     span = story.entries(what)
     parts = {}
-    for name in servers:
+    for name in servers - {owner}:
         flights = account.flights(owner or None, name, AppendEntries)
         need(flights or not owner, f"{owner} sends {name} nothing")
         lost = [int(at) for it in flights if it.dropped < inf for at in (it.sent, it.dropped)]

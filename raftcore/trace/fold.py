@@ -61,6 +61,7 @@ from raftcore.vocabulary.messages import (
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
+    RequestVote,
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import STALE_TERM, Reason
@@ -395,7 +396,21 @@ def _message_gone(view: ClusterView, event: ev.MessageDelivered | ev.MessageDrop
             messages=messages,
             pending=_pending_after(view, event, event.message),
         )
+    if type(event) is ev.MessageDropped and _is_present_request(view, event):
+        candidate = view.servers[event.source]
+        unreached = _including(candidate.unreached, event.target)
+        view = _with_server(view, replace(candidate, unreached=unreached))
     return replace(view, at_ms=event.at_ms, messages=messages)
+
+
+def _is_present_request(view: ClusterView, drop: ev.MessageDropped) -> bool:
+    """Whether the message asked for a vote or a pre-vote that its sender still needs."""
+    match drop.message:
+        case RequestVote(term=term):
+            return _asks_for_votes(view.servers[drop.source], term)
+        case PreVote(asked_ms=asked_ms):
+            return asked_ms == view.servers[drop.source].asked_ms
+    return False
 
 
 def _pending_after(

@@ -31,7 +31,13 @@ def _started(server: ServerView, event: ev.Started) -> ServerView:
 def without_answers(server: ServerView, asked_ms: float | None = None) -> ServerView:
     """The server without the answers to its earlier requests for votes or pre-votes."""
     return replace(
-        server, asked_ms=asked_ms, cast=(), denied=Map(), replies=Map(), has_withdrawn=False
+        server,
+        asked_ms=asked_ms,
+        cast=(),
+        denied=Map(),
+        replies=Map(),
+        unreached=(),
+        has_withdrawn=False,
     )
 
 

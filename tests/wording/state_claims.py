@@ -249,7 +249,7 @@ def have_not_answered(scene: Scene, voters: set[str]) -> None:
         need(not has_answered or scene.me.is_syncing, f"the answer of {voter} has arrived")
 
 
-@claim(r"<SS> <has> not answered \(request or reply lost\)")
+@claim(r"<SS> <has> not answered \(request lost\)")
 def will_not_answer(scene: Scene, voters: set[str]) -> None:
     for voter in voters:
         replies = scene.account.vote_replies(scene.subject, scene.me.term)

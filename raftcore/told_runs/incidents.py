@@ -61,6 +61,8 @@ class Candidacy(Struct):
     outcome: Literal["won", "lost", "open"] = "open"
     votes: int = 1
     refusers: list[ServerId] = []
+    is_behind: bool = False
+    """Whether a server has refused because its own log is more up to date (§5.4.1)."""
     has_supporter: bool = False
     joint_votes: Tally | None = None
 

@@ -231,6 +231,9 @@ class _Reducer:
         candidacy = next(own, None)
         if candidacy and candidacy.outcome == "lost" and voter in refusers_of(server):
             candidacy.refusers.append(voter)
+            is_behind = server.log.end < self._view.servers[voter].log.end
+            if is_behind and server.denied[voter] is Reason.LOG_BEHIND:
+                candidacy.is_behind = True
             self._last_refusal = self.position
 
     # ---- messages
@@ -345,6 +348,9 @@ class _Reducer:
         if leader == server.id:
             self._end_repairs()
             is_change = any(isinstance(entry.command, Configuration) for entry in entries.values())
+            earlier = self._replications.get((leader, server.current_term))
+            if is_change and earlier and earlier.copied:  # A learner catches up before it may vote.
+                self.end_stretches()
             replication = self._replication_of(leader, server.current_term, is_change)
             replication.appended.update(entries)
             self._note_repeats(replication, entries, append.step)

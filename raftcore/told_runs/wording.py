@@ -164,7 +164,10 @@ def _lost(incident: incidents.Lost) -> str:
         verb = "wins" if len(names) == 1 else "win"
         subject = with_verb(names, "starts", "start")
         text = f"{subject} elections for {period}, but {verb} none of them"
-    return f"{text}. {_why_lost(losses)}"
+    text += f". {_why_lost(losses)}"
+    if len(names) == 1 and all(loss.is_behind for loss in losses):
+        text += ". Its log is less up to date than another server's"
+    return text
 
 
 def _why_lost(losses: list[incidents.Candidacy]) -> str:

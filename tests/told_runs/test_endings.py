@@ -115,3 +115,27 @@ def test_the_steps_stop_at_a_failed_transfer(seed: int):
     for position, event in enumerate(cluster.trace):
         if type(event) is ev.TransferEnded and not event.done:
             assert position in stops
+
+
+@pytest.mark.parametrize("seed", seeds(4, weekly=50))
+def test_a_new_server_gets_its_entries_before_it_becomes_a_voter(seed: int):
+    cluster = Cluster(3, seed)
+    cluster.client().set("x", 1)
+    cluster.add_server()
+    cluster.run_for(600)
+    text = " ".join(step.caption for step in Story("Add", cluster).steps)
+    assert re.search(r"entries 1–\d+ to S4", text).end() < text.index("(voters S1 S2 S3 S4)")
+
+
+@pytest.mark.parametrize("seed", seeds(6, weekly=50))
+def test_a_candidate_is_told_to_be_behind_only_if_it_is(seed: int):
+    is_behind = bool(seed % 2)
+    cluster = Cluster(3, seed, logs={"S1": "1" if is_behind else "1 1", "S2": "1 1", "S3": "1 1"})
+    cluster.set_link("S1", delay_ms=10)
+    if not is_behind:  # Then the others have already voted.
+        cluster.time_out("S2")
+        cluster.time_out("S3")
+    cluster.time_out("S1")
+    cluster.run_for(600)
+    text = " ".join(step.caption for step in Story("Lost", cluster).steps)
+    assert ("Its log is less up to date" in text) == is_behind, text

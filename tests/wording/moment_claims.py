@@ -77,7 +77,7 @@ def votes_twice(scene: Scene, voter: str, candidate: str, term: int, choice: str
     need(choice != candidate and scene.has_voted(voter, choice, term), "it has not")
 
 
-@claim("A vote counts once it arrives: <S> has <OF> so far")
+@claim("A vote counts once it arrives: <S> had <OF> before")
 def has_votes_so_far(scene: Scene, name: str, said: Shares) -> None:
     candidate = scene.in_role(name, "candidate")
     votes = scene.account.votes(name, candidate.term, scene.end).delivered

@@ -265,6 +265,17 @@ def refuse_to_vote(story: Telling, voters: set[str]) -> None:
     story.tell(parts, is_remark=True)
 
 
+@claim("Its log is less up to date than another server's")
+def has_a_worse_log(story: Telling) -> None:
+    for name, term in story.candidacies:
+        for start in _role_changes(story, name, "candidate", [term]):
+            states = story.account.servers[start : story.end + 1]
+            is_behind = (
+                it.log_end > state[name].log_end for state in states for it in state.values()
+            )
+            need(not states or any(is_behind), f"no log is ahead of {name}'s")
+
+
 @claim("Term <N>: <S> wins")
 def wins(story: Telling, term: int, name: str) -> None:
     story.subject, story.term = name, term

@@ -155,7 +155,7 @@ def test_the_steps_show_each_vote_that_elects_a_leader(size: int):
     voters = set(re.findall(r"S\d", win)) - {"S1"}
     assert len(voters) == size // 2
     assert voters <= {text.split()[0] for text in vote_texts}
-    assert vote_texts == [Mentions(f"votes for S1 … 1 of {size} so far")] * len(vote_texts)
+    assert vote_texts == [Mentions(f"votes for S1 … 1 of {size} before")] * len(vote_texts)
 
 
 def test_a_contested_election_shows_its_votes_and_each_kind_of_refusal_once():
@@ -164,7 +164,7 @@ def test_a_contested_election_shows_its_votes_and_each_kind_of_refusal_once():
     cluster.run_for(28)
     assert story(cluster, 30) == [
         Mentions("S1 votes for S4"),
-        Mentions("S3 votes for S4 … 1 of 5 so far"),
+        Mentions("S3 votes for S4 … 1 of 5 before"),
         Mentions("refuses … voted for itself"),
         Mentions("refuses … voted for S4"),
         Mentions("S4 leads"),

@@ -185,7 +185,8 @@ def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | 
     candidate = context.after.servers.get(event.candidate)
     if candidate and candidate.role is Role.CANDIDATE and candidate.current_term == event.term:
         count = voters_text(arrived_votes(candidate))
-        text += f" A vote counts once it arrives: {candidate.id} has {count} so far."
+        # The sentence may stay after the vote has arrived, so the count is in the past tense.
+        text += f" A vote counts once it arrives: {candidate.id} had {count} before."
     return Narration(f"{text} §5.2", (event.server, event.candidate))
 
 

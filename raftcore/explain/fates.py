@@ -288,14 +288,19 @@ def _winning_condition(view: ClusterView, server: ServerView) -> str:
 
 
 def _overwritten_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
+    opening = f"{holder.id}'s entry {index} will never be committed"
     if may_have_lost(holder, index):
-        opening = f"{holder.id}'s entry {index} will never be committed"
         return [f"{opening}. It was not synced, so the crash may have lost it.", f"{opening}."]
+    members = view.configuration.members
+    if holder.id not in members:  # No leader may ever send it entries again.
+        return [f"{opening}."]
     entry = holder.log[index]
     names = [
         server.id
         for server in view.servers.values()
-        if _holds(server, index, entry.term) and not may_have_lost(server, index)
+        if server.id in members
+        and _holds(server, index, entry.term)
+        and not may_have_lost(server, index)
     ]
     holders = join_with_and(names) if len(names) <= MAX_NAMED_SERVERS else f"{len(names)} servers"
     if len(names) == 1:

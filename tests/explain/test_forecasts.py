@@ -6,6 +6,7 @@ from random import Random
 
 import pytest
 from helpers.seeds import seeds
+from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, ControlError, RequestVoteReply, Rules
 from raftcore.checks import why_no_leader, why_not_committed
@@ -79,3 +80,36 @@ def test_a_voter_that_has_not_answered_yet_answers(seed: int):
         assert set(names.split(" and ")) <= voters, text
     for names in re.findall(r"(S\d(?: and S\d)?) ha(?:s|ve) not answered \(", text):
         assert voters.isdisjoint(names.split(" and ")), text
+
+
+@pytest.mark.parametrize("seed", seeds(6, weekly=100))
+def test_no_request_for_a_vote_or_a_pre_vote_is_lost_on_a_healthy_network(seed: int):
+    cluster = Cluster(Random(seed).choice([3, 5]), seed, PRODUCTION)
+    texts = []
+    while not cluster.view.leaders:
+        texts.append(why_no_leader(cluster.view))
+        cluster.run_for(2)
+    assert any("not answered yet" in text for text in texts)
+    assert not [text for text in texts if "lost)" in text]
+
+
+@pytest.mark.parametrize("shows_fates", [True, False])
+@pytest.mark.parametrize("seed", seeds(4, weekly=100))
+def test_only_a_member_is_said_to_lose_its_entry(seed: int, shows_fates: bool):
+    cluster = Cluster(5, seed, PRODUCTION)
+    cluster.client().set("x", 1)
+    name = cluster.leader
+    index = cluster.servers[name].last_index + 1
+    cluster.isolate(name)
+    cluster.submit("SET x 2", client="C1", through=name)
+    cluster.run_for(1_000)
+    entry = cluster.servers[name].log[index]
+    if seed % 2:
+        cluster.remove_server(name)
+    cluster.run_for(2_000)
+    view = cluster.view if shows_fates else replace(cluster.view, entry_history=None)
+    text = why_not_committed(view, index, name)
+    cluster.heal()
+    cluster.run_for(2_000)
+    is_deleted = cluster.servers[name].log[index] != entry
+    assert bool(re.search("must delete|will be overwritten", text)) == is_deleted, text

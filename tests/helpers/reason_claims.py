@@ -524,6 +524,7 @@ FATES = (
     r"A majority has gone on in a later term without entry <N> of <S>\.",
     r"Entry <N> (?:is safe|is committed, though|will be overwritten).*",
     r"<S>'s entry <N> (?:is not (?:safe|committed) yet|will be overwritten).*",
+    r"<S>'s entry <N> will never be committed\.",
     r"Only a server with this entry can win.*",
 )
 """Promises about the future, which the tests of `entry_fate` check."""

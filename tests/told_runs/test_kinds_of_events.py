@@ -31,7 +31,7 @@ FOR_THE_EVENTS_PANEL = {
 LEFT_OUT = ROUTINE | SHOWN_AS_THEIR_ACTION | SHOWN_AS_THEIR_VIOLATION | FOR_THE_EVENTS_PANEL
 
 # A fault's action stands for its links, and the sending or the arrival of a vote for its count.
-NO_STOPS = LEFT_OUT | {ev.LinkChanged, ev.MessageDropped, ev.VoteCounted, ev.PreVoteStarted}
+NO_STOPS = LEFT_OUT | {ev.LinkChanged, ev.VoteCounted, ev.PreVoteStarted}
 
 # A told run gives the outcome of an election, a command or a copy, and not each step towards it.
 STEPS = {ev.VoteGranted, ev.VoteDenied, ev.VoteCounted, ev.PreVoteStarted, ev.Synced, ev.Invoked}

@@ -115,3 +115,28 @@ def test_the_steps_stop_at_a_failed_transfer(seed: int):
     for position, event in enumerate(cluster.trace):
         if type(event) is ev.TransferEnded and not event.done:
             assert position in stops
+
+
+@pytest.mark.parametrize("seed", seeds(4, weekly=50))
+def test_a_minority_is_told_with_the_most_votes_that_it_gets(seed: int):
+    random = Random(seed)
+    cluster = Cluster(7, seed, delay_ms=10, election_timeout_ms=(5_000, 6_000))
+    names = random.sample(cluster.server_ids, 7)
+    size = random.choice([2, 3])
+    cluster.partition(names[:size], names[size : size + 1])
+    for name in random.sample([names[0], names[size]], 2):
+        cluster.time_out(name)
+    cluster.run_for(100)
+    for name in names[0], names[size]:
+        cluster.crash(name)
+    text = " ".join(step.caption for step in Story("No majority", cluster).steps)
+    assert f"None gets more than {size} votes" in text
+
+
+@pytest.mark.parametrize("number", ["1", "2", "9"])
+def test_a_story_names_a_property_when_it_is_first_violated(number: str):
+    cluster = PLANTED_BUGS[number].reproduce()
+    cluster.run_for(1_000)
+    first = cluster.violations[0]
+    step = next(step for step in Story("A bug", cluster).steps if first.property in step.caption)
+    assert first.sentence.removesuffix(".") in step.caption

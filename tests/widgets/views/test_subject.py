@@ -188,3 +188,24 @@ def test_a_story_shows_the_majority_just_after_a_commit():
     lab = LabState(story=StoryProgress("A commit", (step,)))
     later = replace(commit, view=replace(commit.view, at_ms=step.at_ms), lab=lab)
     assert subject_of(later).count == subject_of(commit).count
+
+
+@pytest.mark.parametrize("seed", seeds(4, weekly=60))
+def test_a_lease_that_is_not_renewed_counts_down_with_the_clock(seed: int):
+    random = Random(seed)
+    cluster = Cluster(size=3, seed=seed, config=PRODUCTION, reads="lease", delay_ms=2)
+    client = cluster.client("C1")
+    client.set("x", 1)
+    for follower in cluster.followers:
+        cluster.crash(follower)
+    cluster.run_for(10)
+    for _ in range(3):
+        cluster.run_for(random.uniform(1, 10))
+        client.get("x")
+    ends_ms = [
+        frame.view.at_ms + left_ms
+        for frame in paused_frames(cluster)
+        if "its lease has not ended" in narration_of(frame).text
+        for left_ms in subject_of(frame).leases.values()
+    ]
+    assert ends_ms == pytest.approx([ends_ms[0]] * 3)

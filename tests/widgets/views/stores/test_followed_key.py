@@ -1,5 +1,7 @@
 """kvStore follows the key that changed last, slowly enough to be read."""
 
+import re
+
 import pytest
 from msgspec.structs import replace
 
@@ -68,4 +70,31 @@ def test_a_step_about_a_command_shows_and_marks_its_key(command: str):
             assert state["marked"] is None, sentence
         assert table.view_state(replace(frame, lab=LabState(playing=True)))["marked"] is None
     assert marked_count >= 2
+    table.close()
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_commit_marks_its_own_key_while_later_writes_wait(seed: int):
+    cluster = Cluster(size=3, seed=seed)
+    keys = ["a", "b", "c"]
+    for number, key in enumerate(keys, 1):
+        cluster.client(f"C{number}").set(key, "old")
+    cluster.run_for(200)
+    start = len(cluster.trace)
+    for number, key in enumerate(keys, 1):
+        cluster.submit(f"SET {key} new", client=f"C{number}")
+        cluster.run_for(6)
+    cluster.run_for(200)
+    trace = cluster.trace
+    table = kv_table.KvTable()
+    marked_keys = set()
+    for position in range(start + 1, len(trace)):
+        frame = Frame(view=trace.view_after(position), trace=trace, position=position)
+        sentence = narration_of(frame).text
+        answer = re.search(r"commits .*answers C(\d)\.", sentence)
+        if answer and trace[position].at_ms > trace[position - 1].at_ms:
+            key = keys[int(answer[1]) - 1]
+            assert table.view_state(frame)["marked"] == key, sentence
+            marked_keys.add(key)
+    assert len(marked_keys) > 1
     table.close()

@@ -234,7 +234,8 @@ STATEMENTS: dict[str, Check] = {
         s not in names(ss) and not (s in t.alive and t.state[s].role is LEADER)
     ),
     "<S> started a later term while <S> was transferring": lambda t, s, old_leader: (
-        t.state[s].current_term >= t.state[old_leader].current_term
+        # The old leader may have campaigned since, so its log tells the term that it led.
+        t.state[s].current_term > t.state[old_leader].log.last_term
         and t.state[old_leader].role is not LEADER
     ),
     "<S> was the last leader, but has been removed": lambda t, s: (
@@ -524,6 +525,7 @@ FATES = (
     r"A majority has gone on in a later term without entry <N> of <S>\.",
     r"Entry <N> (?:is safe|is committed, though|will be overwritten).*",
     r"<S>'s entry <N> (?:is not (?:safe|committed) yet|will be overwritten).*",
+    r"<S>'s entry <N> will never be committed\.",
     r"Only a server with this entry can win.*",
 )
 """Promises about the future, which the tests of `entry_fate` check."""

@@ -141,6 +141,7 @@ def test_a_candidate_is_told_to_be_behind_only_if_it_is(seed: int):
     assert ("Its log is less up to date" in text) == is_behind, text
 
 
+@pytest.mark.parametrize("seed", seeds(4, weekly=50))
 def test_a_minority_is_told_with_the_most_votes_that_it_gets(seed: int):
     random = Random(seed)
     cluster = Cluster(7, seed, delay_ms=10, election_timeout_ms=(5_000, 6_000))

@@ -199,7 +199,7 @@ def test_the_band_tells_when_the_entries_of_figure_8_are_committed():
     assert (reader.leaders, reader.logs["S2"], reader.logs["S3"]) == ({"S5": 5}, "1 2 4", "1 3")
     sentences = reader.follow("of term 5")
     assert sentences[-1] == Mentions("majority … entry 3 … own term … S5 commits")
-    assert band(reader) == ["committed"]
+    assert band(reader) == ["committed", "committed as in S5's log"]  # S2's log still conflicts.
     reader.follow()
     assert log_state(reader.view, None)["fate_wordings"][0] == Mentions("overwritten … S1")
 

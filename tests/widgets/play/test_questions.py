@@ -105,7 +105,8 @@ def test_an_unknown_question_is_refused(split: Cluster):
 def test_states_mark_what_can_be_explained(split: Cluster):
     for name in ("S3", "S4", "S5"):
         split.crash(name)
-    frame = Frame(view=split.view, events=tuple(split.trace), position=len(split.trace))
+    trace = split.trace
+    frame = Frame(view=split.view, trace=trace, events=tuple(trace), position=len(trace))
     assert StatusLine().view_state(frame)["unclear"] is True
     feed = EventFeed()
     feed.show(frame)

@@ -1,7 +1,6 @@
 """What a user of `raftcore` waits for."""
 
 import asyncio
-import sys
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
@@ -14,7 +13,6 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus.state import NodeState
 from raftcore.course import what_breaks
 from raftcore.course.grading import EXERCISES, grade
-from raftcore.formats.scenario import MAX_SERVERS
 from raftcore.fuzz import hunt
 from raftcore.live import LiveCluster
 from raftcore.live.benchmark import measure
@@ -35,9 +33,6 @@ def busy_cluster() -> Cluster:
 def large_cluster() -> Iterator[Figure]:
     """The simulator with 51 servers, which get ten writes a second."""
     size = 51
-    if size > MAX_SERVERS:
-        print(f"Skipped: this commit allows only {MAX_SERVERS} servers", file=sys.stderr)
-        return
     cluster = Cluster(size=size, seed=7)
     cluster.start_workload(rate=10, read_share=0)
     seconds = processor_s(lambda: cluster.run_for(MINUTE_MS))

@@ -42,7 +42,6 @@ from raftcore.errors import (
     UnknownRulesError,
     UnsentError,
 )
-from raftcore.formats.scenario import Scenario
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
@@ -62,6 +61,7 @@ if TYPE_CHECKING:
     from raftcore.cluster.api.servers import ClusterState, Servers, ServerState
     from raftcore.cluster.drivers.program_client import ProgramClient
     from raftcore.consensus.rule_table import Rules
+    from raftcore.formats.scenario import Scenario
     from raftcore.recipes import RECIPES
     from raftcore.recording import Recording
     from raftcore.staging import by_hand
@@ -127,6 +127,7 @@ public_module(
         "Difference": "raftcore.trace.diff",
         "LogEntry": "raftcore.cluster.api.server_log",
         "ProgramClient": "raftcore.cluster.drivers.program_client",
+        "Scenario": "raftcore.formats.scenario",
         "ServerLog": "raftcore.cluster.api.server_log",
         "ServerState": "raftcore.cluster.api.servers",
         "Servers": "raftcore.cluster.api.servers",

@@ -63,10 +63,9 @@ from raftcore.errors import ConfigError
 
 def add_commands(commands: Subcommands) -> None:
     """Add `handout`, `grade` and `assignment` to the parser."""
-    _describe_handout(commands.add_parser("handout", help="write the handout for a course"))
-    _describe_grade(commands.add_parser("grade", help="grade the submissions of a class"))
-    assignment_help = "convert an exercise or project notebook for nbgrader or Otter-Grader"
-    _describe_assignment(commands.add_parser("assignment", help=assignment_help))
+    _describe_handout(commands.add_parser("handout"))
+    _describe_grade(commands.add_parser("grade"))
+    _describe_assignment(commands.add_parser("assignment"))
 
 
 def _describe_handout(command: argparse.ArgumentParser) -> None:

@@ -30,7 +30,6 @@ def add_commands(commands: Subcommands) -> None:
     """Add `test` to the parser."""
     command = commands.add_parser(
         "test",
-        help="test your own Raft, a Python class or a program",
         description="Test your own Raft with named scenarios and random runs, and write pages that "
         "replay its failures.",
         epilog="Example: raft-lab test --node my_raft.py:MyRaft --only elections",

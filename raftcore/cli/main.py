@@ -14,12 +14,21 @@ from raftcore.errors import ConfigError, RaftLabError
 from raftcore.vocabulary.commands import VERBS
 
 COMMANDS = {
-    "raftcore.cli.open_tour": ("open",),
-    "raftcore.cli.copy_labs": ("labs",),
-    "raftcore.cli.conformance": ("test",),
-    "raftcore.cli.classroom": ("handout", "grade", "assignment"),
+    "raftcore.cli.open_tour": {
+        "open": "update your copy of the notebooks, and open the tour (default)"
+    },
+    "raftcore.cli.copy_labs": {"labs": "copy the notebooks into a folder, keeping your changes"},
+    "raftcore.cli.conformance": {"test": "test your own Raft, a Python class or a program"},
+    "raftcore.cli.classroom": {
+        "handout": "write the handout for a course",
+        "grade": "grade the submissions of a class",
+        "assignment": "convert an exercise or project notebook for nbgrader or Otter-Grader",
+    },
 }
-"""The commands of each module. A command imports only its own module, so that it starts quickly."""
+"""The commands of each module, with their lines in the help.
+
+A command imports only its own module, and --help and --version none, so that they start quickly.
+"""
 
 LIVE_COMMANDS = (
     "serve",
@@ -80,7 +89,7 @@ def _run(words: Sequence[str]) -> int:
 
 
 def _lab_parser(command: str) -> argparse.ArgumentParser:
-    """A parser for this command, or for all commands if it is unknown or an option."""
+    """A parser that lists all commands, and knows the options of this one."""
     parser = argparse.ArgumentParser(
         prog="raft-lab",
         description="A Jupyter lab for the Raft consensus algorithm. Without a command, raft-lab "
@@ -90,10 +99,14 @@ def _lab_parser(command: str) -> argparse.ArgumentParser:
     )
     parser.add_argument("--version", action="version", version=f"raft-lab {__version__}")
     commands = parser.add_subparsers(title="commands", required=True, metavar="COMMAND")
-    installed_modules = [module for module in COMMANDS if find_spec(module)]  # some are optional
-    matching_modules = [module for module in installed_modules if command in COMMANDS[module]]
-    for module in matching_modules or installed_modules:
-        import_module(module).add_commands(commands)
+    for module, help_by_command in COMMANDS.items():
+        if not find_spec(module):  # some are optional
+            continue
+        if command in help_by_command:
+            import_module(module).add_commands(commands)
+        else:
+            for name, help_line in help_by_command.items():
+                commands.add_parser(name, help=help_line)
     commands.add_parser("live", help="run servers as real processes, and send them commands")
     return parser
 

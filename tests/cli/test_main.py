@@ -1,6 +1,8 @@
 """Which commands `raft-lab` offers, and where."""
 
 import re
+import subprocess
+import sys
 from types import SimpleNamespace
 
 import pytest
@@ -51,3 +53,19 @@ def test_on_windows_live_mode_says_what_it_needs(capsys, monkeypatch):
     monkeypatch.setattr("raftcore.cli.main.os", SimpleNamespace(name="nt"))
     assert main(["live", "serve"]) == 2
     assert "Linux" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("word", ["--version", "--help", "mistyped", "open", "labs"])
+def test_a_command_imports_no_other_command(word):
+    program = f"""
+import atexit, sys
+from raftcore.cli.main import main
+atexit.register(lambda: print(*sys.modules))
+main([{word!r}, "--help"])
+"""
+    done = subprocess.run(
+        [sys.executable, "-c", program], capture_output=True, text=True, check=False
+    )
+    modules = done.stdout.splitlines()[-1].split()
+    assert "raftcore.cli.main" in modules
+    assert not {"raftcore.cluster", "raftcore.course", "raftcore.live"} & set(modules)

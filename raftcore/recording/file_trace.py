@@ -104,10 +104,6 @@ class FileTrace(Trace):
             self._events = list(self._events)
         else:  # views take most of the memory then, and decoding a chunk takes most of the time
             self._keyframe_every = CHUNK_EVENTS // 2
-        # A keyframe is a stored view of the cluster, from which later views are replayed. Compute
-        # them all now, so that the first jump in time is as fast as later ones.
-        for position in range(0, len(table), CHUNK_EVENTS):
-            self.view_after(position + CHUNK_EVENTS)
 
     def position_before(self, at_ms: float) -> int:
         """The number of events before this time. No chunk is decoded to find it."""

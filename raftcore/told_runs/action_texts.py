@@ -13,7 +13,7 @@ from raftcore.vocabulary.actions import (
     describe_partition,
 )
 from raftcore.vocabulary.basic_types import Address, ServerId
-from raftcore.vocabulary.events import Acted, LinkChanged, MessageSent
+from raftcore.vocabulary.events import Acted, Created, LinkChanged, MessageSent
 from raftcore.vocabulary.messages import label_of
 
 
@@ -21,15 +21,17 @@ def action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
     """The position and the sentence of each action, apart from commands."""
     messages: dict[int, MessageSent] = {}
     cut_links: set[tuple[Address, Address]] = set()
+    servers = list(trace.server_ids)  # Views would cost one more fold of the whole trace.
     for position, event in enumerate(trace):
         if type(event) is MessageSent:
             messages[event.id] = event
+        elif type(event) is Created:
+            servers.append(event.server)
         elif type(event) is LinkChanged and event.link.up:
             cut_links.discard((event.source, event.target))
         elif type(event) is LinkChanged:
             cut_links.add((event.source, event.target))
         elif type(event) is Acted and not isinstance(event.action, Submit):
-            servers = trace.view_after(position).servers
             if isinstance(event.action, MessageAction):
                 message = _message_text(messages[event.action.message])
                 yield position, event.action.describe(message)

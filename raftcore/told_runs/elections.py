@@ -18,7 +18,11 @@ from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 
 class Elections:
-    """The elections in the first `end` events, by the positions at which they begin or are won."""
+    """The elections in the first `end` events, by the positions at which they begin or are won.
+
+    Their outcomes are known from the start. The votes and `wins` are filled in by `take`, which
+    needs views: so the caller's own pass is the only one that folds the trace.
+    """
 
     def __init__(self, trace: Trace, end: int) -> None:
         self.candidacies: dict[int, Candidacy] = {}
@@ -28,16 +32,23 @@ class Elections:
         self._ballots: dict[tuple[ServerId, Term], dict[ServerId, LogView]] = defaultdict(dict)
         """For whom each voter has voted in each term, and with which log of its own."""
         self._received: dict[ServerId, list[RequestVoteReply]] = defaultdict(list)
+        wins = set()
+        last_changes: dict[ServerId, ev.RoleChanged] = {}
         for position, event in enumerate(trace[:end]):
-            self._take(position, event)
-        view = trace.view_after(end)
-        wins = {(win.outcome.server, win.outcome.term) for win in self.wins.values()}
+            if type(event) is ev.RoleChanged:
+                last_changes[event.server] = event
+                if event.role is CANDIDATE:
+                    self.candidacies[position] = Candidacy(event.server, event.term)
+                elif event.role is LEADER:
+                    wins.add((event.server, event.term))
         self._unlost_terms: dict[ServerId, list[Term]] = defaultdict(list)
         for candidacy in sorted(self.candidacies.values(), key=lambda candidacy: candidacy.term):
+            last_change = last_changes[candidacy.server]
+            is_latest = last_change.role is CANDIDATE and last_change.term == candidacy.term
             # After a crash that undoes its start, a server may stand again for the same term.
             if (candidacy.server, candidacy.term) in wins:
                 candidacy.outcome = "won"
-            elif not _can_still_win(candidacy, view):
+            elif not (is_latest and _can_still_win(candidacy, trace.view_after(end))):
                 candidacy.outcome = "lost"
             if candidacy.outcome != "lost":
                 self._unlost_terms[candidacy.server].append(candidacy.term)
@@ -65,10 +76,11 @@ class Elections:
         term_lists = (self._unlost_terms[name] for name in names)
         return all(bisect_left(terms, first) == bisect_right(terms, last) for terms in term_lists)
 
-    def _take(self, position: int, event: ev.Event) -> None:
+    def take(self, position: int, event: ev.Event) -> None:
+        """Note what the next event adds to an election."""
         match event:
             case ev.RoleChanged(server=name, term=term) if event.role is CANDIDATE:
-                self.candidacies[position] = self._latest[name, term] = Candidacy(name, term)
+                self._latest[name, term] = self.candidacies[position]
                 self._received[name].clear()
             case ev.RoleChanged() if event.role is LEADER:
                 self.wins[position] = self._win(position)

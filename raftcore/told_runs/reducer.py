@@ -113,6 +113,7 @@ class _Reducer:
         return self._trace.view_after(self.position)
 
     def take(self, event: ev.Event) -> None:
+        self._elections.take(self.position, event)
         match event:
             case ev.Acted(action=action) if self.position in self._action_texts:
                 self._acted_ms = event.at_ms

@@ -2,16 +2,18 @@
 
 import re
 from collections.abc import Callable, Iterator
+from unittest.mock import Mock
 
 import pytest
 from helpers.mentions import Mentions
 from helpers.recorded_runs import every_run, run_of
 
-from raftcore import Cluster
+from raftcore import Cluster, Recording
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.course import can_arise
 from raftcore.errors import ConfigError
-from raftcore.vocabulary.events import Crashed, RoleChanged
+from raftcore.trace.fold import FOLDS
+from raftcore.vocabulary.events import Crashed, MessageSent, RoleChanged
 from raftcore.vocabulary.initial_logs import FIGURE_7
 from widgets import Lab, Step, Story
 from widgets.play import player as player_module
@@ -220,3 +222,26 @@ def test_without_steps_a_fault_is_shown_before_its_repair(cluster: Cluster):
 def test_without_steps_a_run_needs_something_to_tell():
     with pytest.raises(ConfigError, match="let it run"):
         Story("Nothing", Cluster())
+
+
+@pytest.mark.parametrize("is_loaded", [False, True])
+@pytest.mark.parametrize("seed", range(3))
+def test_telling_a_run_folds_its_events_about_once(seed, is_loaded, monkeypatch, tmp_path):
+    run = Cluster(seed=seed)
+    run.start_workload(rate=30)
+    run.start_nemesis("crash", every_ms=1_000, leader_share=1)
+    run.run_for(3_000)
+    run.stop_nemesis()
+    run.run_for(1_000)
+    if is_loaded:
+        run.recording.save(tmp_path / "run.parquet")
+        run = Recording.load(tmp_path / "run.parquet")
+    counted_fold = Mock(side_effect=FOLDS[MessageSent])
+    monkeypatch.setitem(FOLDS, MessageSent, counted_fold)
+
+    Story("A busy run", run)
+
+    sent_count = sum(type(event) is MessageSent for event in run.trace)
+    assert sent_count > 1_000
+    # Checking a step goes back to its keyframe, which is a fixed cost for each step.
+    assert counted_fold.call_count < 1.6 * sent_count

@@ -60,7 +60,8 @@ in the folder of this notebook, and prints a receipt. Read the receipt: whatever
 capitals may cost you points.
 
 The cell sends nothing. Upload the ZIP file, or if your course uses nbgrader, run \
-`!nbgrader submit {name}` in a new cell."""
+`!nbgrader submit {name}` in a new cell. To get the ZIP file from a JupyterHub, right-click it in \
+the file browser, and choose **Download**."""
 
 TRY_IT = """## Try it
 

@@ -134,7 +134,7 @@ def test_a_teacher_can_follow_the_reference_with_the_example(course: Path) -> No
     (course / "submitted/rules.zip").write_bytes(zipped(rules))
     starter = (course / "handout/project-1/raft.py").read_text() + FAILS_AT_START
     write_files(course / "submitted", {"project-1/lovelaceada_1_2_raft.py": starter})
-    ran = follow("## Results", "## How an exercise is graded", course)
+    ran = follow("## Results", "## Rosters and submissions", course)
     assert ran.returncode == 0, ran.stderr
 
     totals = read_table(course / "grades/totals.csv")

@@ -143,3 +143,9 @@ def is_own_module(module: object) -> bool:
         return False
     is_imported = module.__name__ in sys.modules
     return module.__name__ == "__main__" or not is_imported or is_user_module(module)
+
+
+def is_own_definition(definition: object) -> bool:
+    """Whether a class, a function or the like comes from such a module, or from one that is gone."""
+    module = sys.modules.get(definition.__module__)
+    return module is None or is_own_module(module)

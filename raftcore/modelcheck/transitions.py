@@ -5,7 +5,7 @@ only on the server's state and the stimulus, so it is computed once and then loo
 """
 
 from collections.abc import Callable
-from functools import wraps
+from functools import partial, wraps
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -14,13 +14,13 @@ from raftcore.checks.state_invariants.base import StateViolation
 from raftcore.checks.state_invariants.single_server import check_server
 from raftcore.checks.state_invariants.two_state import ServerSummary, summarize_server
 from raftcore.consensus.node_io import Stimulus
-from raftcore.consensus.rule_table import Rules
 from raftcore.errors import CorruptLogError, RaftLabError
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.canonical import Interner, canonicalize, canonicalize_files, recovered
 from raftcore.modelcheck.server_harness import DiskFiles, Output, ServerHarness
 from raftcore.modelcheck.state import CRASH, FIRST_START, RESTART, Packet
 from raftcore.user_code.common.supervisor import blame, needs_blame
+from raftcore.user_code.common.wrapping import wrap_custom
 from raftcore.user_code.determinism import nondeterminism_message, nondeterministic_rule
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
@@ -116,12 +116,8 @@ class TransitionTable:
         self.called_rules: set[str] = set()
         rulebook = bounds.rulebook
         self._custom_code = rulebook.custom_code()
-        self._bounds = replace(
-            bounds,
-            rules=replace(
-                rulebook, everywhere=_tracking_rules(rulebook.everywhere, self.called_rules)
-            ),
-        )
+        rules = wrap_custom(rulebook.everywhere, partial(_tracking_rule, self.called_rules))
+        self._bounds = replace(bounds, rules=replace(rulebook, everywhere=rules))
         # a bound method would keep the table in memory until the next garbage collection
         respond = TransitionTable._response
         self._respond = rulebook.with_server_limits(respond)
@@ -302,17 +298,11 @@ class TransitionTable:
         return number
 
 
-def _tracking_rules(rules: Rules, called_rules: set[str]) -> Rules:
-    """Wrap each custom rule, so that a call adds its name to `called_rules`."""
-    return replace(
-        rules,
-        **{name: _tracking_rule(called_rules, name, getattr(rules, name)) for name in rules.custom},
-    )
-
-
 def _tracking_rule(
     called_rules: set[str], name: str, rule: Callable[..., Any]
 ) -> Callable[..., Any]:
+    """Wrap a custom rule, so that a call adds its name to `called_rules`."""
+
     @wraps(rule)
     def call(*arguments: Any) -> Any:
         called_rules.add(name)

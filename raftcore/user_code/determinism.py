@@ -7,17 +7,17 @@ checked in the same way. `repeat` is a function that runs the scenario again wit
 """
 
 from collections.abc import Callable, Mapping
-from functools import wraps
+from functools import partial, wraps
 from itertools import zip_longest
 from typing import Any
 
 from msgspec.structs import replace
 
 from raftcore._support.source_lines import definition_place
-from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.user_code.common.errors import rule_title
 from raftcore.user_code.common.node_plugin import NodeStep
+from raftcore.user_code.common.wrapping import wrap_custom
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.user_code.rules.inferred_events import reported_state
 
@@ -112,24 +112,14 @@ def _with_places(sentence: str, suspects: Suspects) -> str:
 
 def _recorded_calls(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> list[RuleCall]:
     calls: list[RuleCall] = []
-    by_server = {
-        server: _recording_rules(table, calls) for server, table in rules.by_server.items()
-    }
-    repeat(
-        replace(rules, by_server=by_server, everywhere=_recording_rules(rules.everywhere, calls))
-    )
+    record = partial(_recording_rule, calls)
+    by_server = {server: wrap_custom(table, record) for server, table in rules.by_server.items()}
+    repeat(replace(rules, by_server=by_server, everywhere=wrap_custom(rules.everywhere, record)))
     return calls
 
 
-def _recording_rules(rules: Rules, calls: list[RuleCall]) -> Rules:
-    return replace(
-        rules,
-        **{name: _recording_rule(name, getattr(rules, name), calls) for name in rules.custom},
-    )
-
-
 def _recording_rule(
-    name: str, rule: Callable[..., Any], calls: list[RuleCall]
+    calls: list[RuleCall], name: str, rule: Callable[..., Any]
 ) -> Callable[..., Any]:
     title = rule_title(name, rule)
 

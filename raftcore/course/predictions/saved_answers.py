@@ -1,7 +1,6 @@
 """Saves a student's answers to a file, and scores them by replaying each one's scenario."""
 
 import json
-from collections.abc import Iterable
 from pathlib import Path
 
 import msgspec
@@ -293,13 +292,11 @@ def score(path: str | Path = FILE_NAME, *, student: str | int | None = None) -> 
         for answer in load_answers(path)
         if student is None or is_same_id(answer.student, student)
     ]
-    return Score(judge_answers(answers))
-
-
-def judge_answers(answers: Iterable[SavedAnswer]) -> tuple[JudgedAnswer, ...]:
-    """Judge all of a student's answers, which may be in several files."""
     watch = Stopwatch()
-    return tuple(_judge(answer, is_out_of_time=watch.seconds > TOTAL_LIMIT_S) for answer in answers)
+    judged_answers = [
+        _judge(answer, is_out_of_time=watch.seconds > TOTAL_LIMIT_S) for answer in answers
+    ]
+    return Score(tuple(judged_answers))
 
 
 def _judge(answer: SavedAnswer, *, is_out_of_time: bool) -> JudgedAnswer:

@@ -19,18 +19,9 @@ from raftcore.course.project.project_files import NO_RAFT, decode_source, is_raf
 from raftcore.course.project.python_loader import STEP_S, load_node
 from raftcore.errors import ConfigError, RuleError
 from raftcore.nodes import Node, Program
+from raftcore.nodes.go_program import GO_SETTINGS
 from raftcore.user_code.common.node_plugin import NodeType
 from raftcore.user_code.common.timeout import limited
-
-GO_SETTINGS = {
-    "CGO_ENABLED": "0",
-    "GO111MODULE": "on",
-    "GOENV": "off",
-    "GOFLAGS": "-trimpath",  # short paths leave more room for the rest of an error message
-    "GOPROXY": "off",
-    "GOTOOLCHAIN": "local",
-    "GOWORK": "off",
-}
 
 _ORIGINS: MutableMapping[NodeType, tuple[Path, dict[str, bytes]]] = weakref.WeakKeyDictionary()
 """The main file of each loaded Raft, and what its files contained when it was loaded."""

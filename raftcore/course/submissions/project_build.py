@@ -11,10 +11,11 @@ from pathlib import Path
 from raftcore._support.reprs import shortened
 from raftcore.course.project.project_files import STARTERS, SubmittedRaft
 from raftcore.course.project.python_loader import NODE_MODULES
-from raftcore.course.project.student_file import GO_SETTINGS, go_error
+from raftcore.course.project.student_file import go_error
 from raftcore.course.submissions.outcome import GraderError
 from raftcore.course.submissions.sandbox import LAB, Sandbox
 from raftcore.course.submissions.sandbox_process import OUT_OF_TIME, WAS_KILLED
+from raftcore.nodes.go_program import GO_SETTINGS
 
 BUILD_S = 300
 BUILD_DISK_BYTES = 256 << 20

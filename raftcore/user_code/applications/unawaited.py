@@ -15,7 +15,7 @@ from threading import get_ident
 from types import CoroutineType
 from typing import Any
 
-from raftcore._support.source_lines import is_own_module
+from raftcore._support.source_lines import is_own_definition
 
 type AnyCoroutine = CoroutineType[Any, Any, Any]
 type Report = Callable[[AnyCoroutine], object]
@@ -65,10 +65,5 @@ def unawaited_in(values: list[object]) -> Iterator[AnyCoroutine]:
         if inspect.iscoroutine(value):
             if inspect.getcoroutinestate(value) == inspect.CORO_CREATED:
                 yield value
-        elif isinstance(value, list | tuple | set | dict) or _is_users_object(value):
+        elif isinstance(value, list | tuple | set | dict) or is_own_definition(type(value)):
             values += gc.get_referents(value)
-
-
-def _is_users_object(value: object) -> bool:
-    module = sys.modules.get(type(value).__module__)
-    return module is None or is_own_module(module)

@@ -4,11 +4,10 @@ from collections.abc import Callable
 from functools import partial, update_wrapper
 from typing import Any
 
-from msgspec.structs import replace
-
 from raftcore._support.console import Capture, printed_lines
 from raftcore.consensus.rule_table import Rules
 from raftcore.user_code.common.node_plugin import Emit
+from raftcore.user_code.common.wrapping import wrap_custom
 from raftcore.vocabulary.basic_types import Address, is_client_name
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.events import ClientPrinted, Printed
@@ -38,8 +37,4 @@ class PrintRecorder:
 
 def called_through(call: Callable[..., Any], rules: Rules) -> Rules:
     """Return rules in which each custom rule is called as `call(rule, *arguments)`."""
-    custom_rules = {name: getattr(rules, name) for name in rules.custom}
-    wrapped_rules = {
-        name: update_wrapper(partial(call, rule), rule) for name, rule in custom_rules.items()
-    }
-    return replace(rules, **wrapped_rules) if wrapped_rules else rules
+    return wrap_custom(rules, lambda _name, rule: update_wrapper(partial(call, rule), rule))

@@ -19,8 +19,6 @@ from traceback import walk_stack
 from types import CodeType, FrameType
 from typing import Any
 
-from msgspec.structs import replace
-
 from raftcore._support.source_lines import code_of, is_user_code
 from raftcore.consensus.rule_table import Rules
 from raftcore.errors import NEVER_RETURNS, RuleError
@@ -31,6 +29,7 @@ from raftcore.user_code.common.errors import (
     rule_wrapper,
     running_place,
 )
+from raftcore.user_code.common.wrapping import wrap_custom
 
 DEBUGGERS = ("bdb", "pdb", "pydevd", "_pydevd_bundle.pydevd_frame")
 """The modules that are on the stack while a debugger has paused a call."""
@@ -196,12 +195,7 @@ if hasattr(os, "register_at_fork"):
 
 def with_timeout(rules: Rules, timeout_s: float) -> Rules:
     """Return rules in which each custom rule raises RuleError after the timeout."""
-    custom_rules = {name: getattr(rules, name) for name in rules.custom}
-    timed_rules = {
-        name: limited(rule, timeout_s, rule_title(name, rule))
-        for name, rule in custom_rules.items()
-    }
-    return replace(rules, **timed_rules) if timed_rules else rules
+    return wrap_custom(rules, lambda name, rule: limited(rule, timeout_s, rule_title(name, rule)))
 
 
 def limited(rule: Callable[..., Any], timeout_s: float, title: str) -> Callable[..., Any]:

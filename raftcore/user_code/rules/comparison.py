@@ -13,7 +13,7 @@ exception, the only effect is "raised".
 """
 
 from collections.abc import Callable, Iterator
-from functools import wraps
+from functools import partial, wraps
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -42,6 +42,7 @@ from raftcore.facts.rule_effects import (
 )
 from raftcore.trace.trace import Trace
 from raftcore.user_code.common.errors import rule_title, rule_wrapper, safe_repr
+from raftcore.user_code.common.wrapping import wrap_custom
 from raftcore.user_code.rules.departure_text import call_text, difference_table, given_values
 from raftcore.user_code.rules.state_copy import copy_state
 from raftcore.vocabulary import events as ev
@@ -91,11 +92,7 @@ class RuleComparison:
 
     def watch(self, rules: Rules, server: ServerId, clock: Clock) -> Rules:
         """Wrap this server's custom rules, to compare each call until one differs."""
-        wrapped_rules = {
-            name: self._with_comparison(name, getattr(rules, name), server, clock)
-            for name in rules.custom
-        }
-        return replace(rules, **wrapped_rules)
+        return wrap_custom(rules, partial(self._with_comparison, server=server, clock=clock))
 
     def _with_comparison(
         self, name: str, rule: Callable[..., Any], server: ServerId, clock: Clock

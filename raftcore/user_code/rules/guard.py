@@ -28,6 +28,7 @@ from raftcore.user_code.common.errors import (
     rule_title,
     rule_wrapper,
 )
+from raftcore.user_code.common.wrapping import wrap_custom
 from raftcore.user_code.rules.completion import complete
 from raftcore.user_code.rules.inferred_events import (
     emit_inferred_events,
@@ -45,8 +46,7 @@ from raftcore.vocabulary.messages import AppendEntries, Message
 
 def guarded(rules: Rules) -> Rules:
     """Wrap each custom rule, so that an invalid result raises RuleError."""
-    guarded_rules = {name: _guarded(name, getattr(rules, name)) for name in rules.custom}
-    return replace(rules, **guarded_rules) if guarded_rules else rules
+    return wrap_custom(rules, _guarded)
 
 
 def _guarded(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:

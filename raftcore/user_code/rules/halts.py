@@ -8,28 +8,26 @@ from collections.abc import Callable
 from functools import wraps
 from typing import Any
 
-from msgspec.structs import replace
-
 from raftcore.consensus.lost_entries import describe_loss
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.errors import LogIndexError, RuleError
 from raftcore.user_code.common.errors import rule_error, rule_title, rule_wrapper
+from raftcore.user_code.common.wrapping import wrap_custom
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.messages import AppendEntriesReply
 
 
 def with_halts(rules: Rules) -> Rules:
     """Wrap guarded rules, so that one which needs a lost entry halts its server."""
-    wrapped_rules = {}
-    for name in rules.custom:
-        argument_types, _ = rule_types(name)
-        if argument_types[0] is NodeState:
-            wrapped_rules[name] = _with_halt(getattr(rules, name))
-    return replace(rules, **wrapped_rules) if wrapped_rules else rules
+    return wrap_custom(rules, _with_halt)
 
 
-def _with_halt(rule: Callable[..., Any]) -> Callable[..., Any]:
+def _with_halt(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
+    argument_types, _ = rule_types(name)
+    if argument_types[0] is not NodeState:
+        return rule
+
     @rule_wrapper
     @wraps(rule)
     def halting_rule(me: NodeState, *arguments: Any) -> Any:

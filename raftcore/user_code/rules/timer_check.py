@@ -7,13 +7,12 @@ this mistake must not cost a student the points for other criteria.
 """
 
 from collections.abc import Callable
-from functools import wraps
-
-from msgspec.structs import replace
+from functools import partial, wraps
 
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.user_code.common.errors import rule_error, rule_title, rule_wrapper
+from raftcore.user_code.common.wrapping import wrap_custom
 from raftcore.vocabulary.basic_types import LEADER
 
 TIMER_NOT_RESET = "Election timer not reset"
@@ -22,16 +21,14 @@ TIMER_NOT_RESET = "Election timer not reset"
 
 def with_timer_check(rules: Rules) -> Rules:
     """Wrap the custom election rules to raise RuleError if they leave the timer expired."""
-    checked_rules = {
-        name: _check_timer_after(name, rules)
-        for name in rules.custom
-        if name in ("start_election", "start_pre_vote")
-    }
-    return replace(rules, **checked_rules) if checked_rules else rules
+    return wrap_custom(rules, partial(_check_timer_after, rules))
 
 
-def _check_timer_after(name: str, rules: Rules) -> Callable[[NodeState], object]:
-    rule = getattr(rules, name)
+def _check_timer_after(
+    rules: Rules, name: str, rule: Callable[..., object]
+) -> Callable[..., object]:
+    if name not in ("start_election", "start_pre_vote"):
+        return rule
 
     @rule_wrapper
     @wraps(rule)

@@ -146,6 +146,6 @@ def is_own_module(module: object) -> bool:
 
 
 def is_own_definition(definition: object) -> bool:
-    """Whether a class, a function or the like comes from such a module, or from one that is gone."""
+    """Whether a class or the like comes from a module of the user's, or from one that is gone."""
     module = sys.modules.get(definition.__module__)
     return module is None or is_own_module(module)

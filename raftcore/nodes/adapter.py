@@ -283,9 +283,9 @@ class NodeAdapter:
             if self._attachment.filter and type(output) is Output:
                 output = self._attachment.filter(me, node_input, output)
             if steps is not None:
-                given = node.describe(node_input)
+                input_code = node.describe(node_input)
                 answer = node.describe(output)
-                steps.append(NodeStep(me.id, me.title, given, answer, input_text(node_input)))
+                steps.append(NodeStep(me.id, me.title, input_code, answer, input_text(node_input)))
             self._process(node_input, output, request)
         except RuleError as error:
             node.close()

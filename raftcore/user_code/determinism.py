@@ -60,7 +60,7 @@ def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object])
         return ""
     for _ in range(REPETITIONS):
         for first_step, repeated_step in zip(first_steps, recorded_steps(), strict=False):
-            if first_step.given != repeated_step.given:  # the runs diverged before this step
+            if first_step.input != repeated_step.input:  # the runs diverged before this step
                 break
             if first_step.output != repeated_step.output:
                 return _different_output_message(first_step, repeated_step)

@@ -304,10 +304,10 @@ def _tell_harm(counterexample: Counterexample, cluster: Cluster, rules: Rules) -
             "",
             fill(remarks[-1]),
         ]
-    told = [(passage.at_ms, passage.text) for passage in captions(chapters)]
+    story_captions = [(passage.at_ms, passage.text) for passage in captions(chapters)]
     simulation_of(cluster).captions = [
         (0.0, setting),
-        *told,
+        *story_captions,
         (violation.at_ms, " ".join([harm, *remarks])),
     ]
     return "\n".join(lines)

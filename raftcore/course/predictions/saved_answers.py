@@ -111,10 +111,10 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     def why_outdated(self, prediction: Prediction) -> str:
         """How the question has changed since this answer; "" if it hasn't, or this is right."""
         try:
-            given = prediction.answer.parse(self.given)
+            given_answer = prediction.answer.parse(self.given)
         except ConfigError:
             return f"the saved answer {short_repr(self.given)} is not a possible answer now"
-        if prediction.answer.is_right(given):
+        if prediction.answer.is_right(given_answer):
             return ""
         if self.was_right:
             return "the answer was saved as right, but this release finds it wrong"

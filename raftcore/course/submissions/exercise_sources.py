@@ -18,7 +18,7 @@ from raftcore.user_code.rulebook import RAFT
 MAX_RIVALS_SHOWN = 5
 
 
-def counted(definition: Definition) -> str:
+def origin(definition: Definition) -> str:
     """Which definition was graded, such as "line 1 of b.py, and not line 4 of a.py"."""
     description = definition.statement.place
     rivals = [_place_and_error(rival) for rival in definition.rivals]
@@ -53,9 +53,9 @@ def line_numbers(definition: Definition, exercise: Exercise) -> dict[str, list[i
 
 def _excerpts(definition: Definition) -> Iterator[tuple[int, str]]:
     """The executed lines with their numbers, below a comment that names their cell or file."""
-    cells = {statement.cell.place: statement.cell for statement in definition.needed}
+    cells = {statement.cell.place: statement.cell for statement in definition.needed_statements}
     numbers_by_place = defaultdict[str, set[int]](set)
-    for statement in definition.needed:
+    for statement in definition.needed_statements:
         numbers_by_place[statement.cell.place].update(_line_range(statement.node))
     for place, numbers in numbers_by_place.items():
         yield 0, f"# {printable(place)}"
@@ -77,7 +77,7 @@ def remarks(definition: Definition, exercise: Exercise) -> tuple[str, ...]:
     Names of variables, comments and type hints make no difference.
     """
     [own_rule] = ast.parse(inspect.getsource(getattr(RAFT, exercise.rule))).body
-    trees: list[ast.AST] = [statement.node for statement in definition.needed]
+    trees: list[ast.AST] = [statement.node for statement in definition.needed_statements]
     trees += [file.tree for file in definition.imported_files if file.tree]
     functions = (
         node for tree in trees for node in ast.walk(tree) if isinstance(node, ast.FunctionDef)

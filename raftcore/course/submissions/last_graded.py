@@ -22,7 +22,7 @@ class LastGraded(Struct, frozen=True):
 
 def code_digest(definition: Definition) -> str:
     """A hash of the function and all that it needs, wherever that stands in the cells."""
-    texts = {ast.unparse(statement.node) for statement in definition.needed}
+    texts = {ast.unparse(statement.node) for statement in definition.needed_statements}
     return sha256(repr(sorted(texts)).encode()).hexdigest()
 
 

@@ -112,11 +112,11 @@ def _with_files(outcome: Outcome, raft: SubmittedRaft) -> Outcome:
         for name, text in raft.sources.items()
         if name != "protocol.go" or text != GO_PROTOCOL.read_bytes()
     }
-    counted = f"{outcome.counted}{raft.counted}{ignored_note}"
+    counted_place = f"{outcome.counted}{raft.counted}{ignored_note}"
     copy_remarks = remarks(raft.sources)
     return replace(
         outcome,
-        counted=counted,
+        counted=counted_place,
         sources=sources,
         remarks=copy_remarks + outcome.remarks,
         is_untouched=not raft.own_line_count,

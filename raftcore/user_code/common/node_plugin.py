@@ -57,7 +57,7 @@ class NodeStep(NamedTuple):
 
     server: ServerId
     title: str
-    given: str
+    input: str
     output: str
     input_text: str
     """The input in a few words, for an error message."""
@@ -75,7 +75,7 @@ class NodeOptions(NamedTuple):
 class NodeDiagnosis(Protocol):
     """Explains the failure of a run from its trace, whichever types of nodes it has."""
 
-    def with_last_message(self, trace: "Trace", found: "Violation") -> "Violation":
+    def with_last_message(self, trace: "Trace", violation: "Violation") -> "Violation":
         """Add the message that led to the violation, if a node's step has caused it."""
 
     def likely_cause(self, trace: "Trace", failure: "Violation") -> "Cause | None":

@@ -21,13 +21,13 @@ class ExerciseFiles(NamedTuple):
     """The files of one exercise.
 
     Attributes:
-        own: Those with the function and its helpers.
+        own_files: Those with the function and its helpers.
         modules: Those that the code may import. Only running it shows whether it does.
         rivals: Other code that the student may have meant, for the receipt.
         problem: Why there is no function to grade, or "".
     """
 
-    own: set[Path]
+    own_files: set[Path]
     modules: set[Path]
     rivals: list[str]
     problem: str = ""
@@ -48,7 +48,9 @@ def exercise_files(exercise: Exercise, texts: dict[Path, str]) -> ExerciseFiles:
         own_files = {cell.file for cell in broken_cells if _is_about(exercise, cell.file, texts)}
         return ExerciseFiles(own_files, set(), [], str(error))
     modules = {cell.file for cell in definition.imported_files}
-    own_files = {statement.file for statement in definition.needed if not statement.is_import}
+    own_files = {
+        statement.file for statement in definition.needed_statements if not statement.is_import
+    }
     if definition.name != exercise.rule:  # a call such as grade(rule=mine) tells the grader so
         call = re.compile(rf"{exercise.rule}\s*=\s*[\w.]*\b{definition.name}\b")
         own_files.update([file for file, text in texts.items() if call.search(text)][:1])

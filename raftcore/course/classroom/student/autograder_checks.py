@@ -61,13 +61,13 @@ def _grade_exercise(rule: str, function: Any) -> Report:
 
 def _handed_in_files() -> list[Path]:
     """The notebooks and Python files that nbgrader or Otter is grading; none if neither is."""
-    here = Path.cwd()
+    cwd = Path.cwd()
     otter_notebook = getattr(sys.modules.get("otter"), "Notebook", None)
     if getattr(otter_notebook, "_grading_mode", False):
-        return [file for file in _code_files(here) if file.parent != here / "tests"]  # Otter's own
+        return [file for file in _code_files(cwd) if file.parent != cwd / "tests"]  # Otter's own
     if os.environ.get("NBGRADER_EXECUTION") == "autograde":
         # The kernel runs in autograded/STUDENT/ASSIGNMENT, which does not have the notebook yet.
-        return _code_files(here.parent.parent.parent / "submitted" / here.parent.name / here.name)
+        return _code_files(cwd.parent.parent.parent / "submitted" / cwd.parent.name / cwd.name)
     return []
 
 

@@ -168,7 +168,7 @@ class Survey:
         texts = {file: text for file, text in self._texts.items() if file.suffix != ".go"}
         choices = [exercise_files(exercise, texts) for exercise in exercises]
         for choice in choices:
-            self._pack(*choice.own)
+            self._pack(*choice.own_files)
         copies = self._copy_code({module for choice in choices for module in choice.modules})
         is_too_large = sum(file.stat().st_size for file in copies) > MAX_BYTES
 
@@ -214,7 +214,7 @@ class Survey:
         if trial.points is None:
             name = notebook_name(exercise)
             texts = [text for file, text in self._texts.items() if file.name == name]
-            if choice.own:
+            if choice.own_files:
                 return f"CAN'T BE GRADED. {trial.text}"
             if not texts:
                 return f"MISSING. There is no {name}, and no other file has {exercise.rule}."

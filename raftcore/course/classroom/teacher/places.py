@@ -46,7 +46,7 @@ def find_places(submissions: Path, course: Course) -> Places:
         raise ConfigError('the course has no students; add roster = "roster.csv"')
     paths = _contents(submissions)
     names = [assignment.name for assignment in course.assignments]
-    classes = {name: _named(paths, f"{name}.zip") + _named(paths, name) for name in names}
+    classes = {name: _with_name(paths, f"{name}.zip") + _with_name(paths, name) for name in names}
     ids = {student.id for student in course.students}
     # If a student's id equals an assignment's name, a folder of that name may be the student's.
     is_divided = any(places and name not in ids for name, places in classes.items())
@@ -79,7 +79,7 @@ def _contents(folder: Path) -> list[Path]:
     return [path for path in paths if not (path / CACHE).is_dir()]
 
 
-def _named(paths: list[Path], name: str) -> list[Path]:
+def _with_name(paths: list[Path], name: str) -> list[Path]:
     return [path for path in paths if folded(path.name) == folded(name)]
 
 

@@ -14,7 +14,7 @@ from raftcore.course.grading.report import Report
 from raftcore.course.grading.solution import Ungradable
 from raftcore.course.submissions.definitions import Definition, NotFound, find_definition
 from raftcore.course.submissions.exercise_proxy import Connection, SandboxedSolution
-from raftcore.course.submissions.exercise_sources import line_numbers, origin, remarks, sources
+from raftcore.course.submissions.exercise_sources import counted, line_numbers, remarks, sources
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup
@@ -91,7 +91,7 @@ def _find(cells: list[SourceCell], exercise: Exercise) -> tuple[Definition, Outc
     definition = find_definition(cells, exercise)
     outcome = Outcome(
         no_points(exercise, ""),
-        origin(definition),
+        counted(definition),
         sources(definition, exercise),
         remarks(definition, exercise),
         line_numbers=line_numbers(definition, exercise),

@@ -18,7 +18,7 @@ from raftcore.user_code.rulebook import RAFT
 MAX_RIVALS_SHOWN = 5
 
 
-def origin(definition: Definition) -> str:
+def counted(definition: Definition) -> str:
     """Which definition was graded, such as "line 1 of b.py, and not line 4 of a.py"."""
     description = definition.statement.place
     rivals = [_place_and_error(rival) for rival in definition.rivals]

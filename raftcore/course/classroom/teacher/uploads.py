@@ -633,12 +633,11 @@ def _note_ignored_files(submission: Submission) -> None:
             )
 
 
-def files_in(folder: Path, skipped: dict[str, str] | None = None, prefix: str = "") -> Files:
+def files_in(folder: Path, skipped: dict[str, str], prefix: str = "") -> Files:
     """The files in one student's folder, however deep.
 
     Files and folders that are left out are added to `skipped`, with `prefix` before their names.
     """
-    skipped = {} if skipped is None else skipped
     files: Files = {}
     paths = list(folder.iterdir())
     for path in paths:  # the loop appends to this list

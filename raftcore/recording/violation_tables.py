@@ -7,11 +7,23 @@ from typing import Any
 import pandas as pd
 
 from raftcore.checks.violation import Violation
+from raftcore.errors import RuleError
+from raftcore.formats.scenario import Scenario
+from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import VIOLATIONS, rows_to_frame
+from raftcore.vocabulary.events import Completed, InvariantChecked
 
 
 def violations_frame(violations: Iterable[Violation]) -> pd.DataFrame:
     return rows_to_frame(VIOLATIONS, [_violation_row(violation) for violation in violations])
+
+
+def require_recorded_verdicts(rows: EventRows, scenario: Scenario) -> None:
+    """Raise RuleError if a client has had an answer, but an invariant has had no verdict."""
+    names = {invariant.rule for invariant in scenario.invariants}
+    names -= {verdict.name for _, verdict in rows.events(InvariantChecked)}
+    if names and any(answer.ok is not None for _, answer in rows.events(Completed)):
+        raise RuleError(f"the invariant {min(names)} was never checked in this run")
 
 
 def _violation_row(violation: Violation) -> dict[str, Any]:

@@ -93,9 +93,15 @@ class StateProperties(ClusterHandle):
         simulation = self._simulation
         with simulation.lock:
             violations = simulation.violations
-            if simulation.world.invariants and not violations and not simulation.is_advancing:
-                simulation.world.invariants.require_checked(self.totals.answered > 0)
+            if not violations:
+                self._require_verdicts()
             return violations
+
+    def _require_verdicts(self) -> None:
+        simulation = self._simulation
+        with simulation.lock:
+            if simulation.world.invariants and not simulation.is_advancing:
+                simulation.world.invariants.require_checked(self.totals.answered > 0)
 
     @property
     def rule_difference(self) -> Violation | None:
@@ -178,7 +184,10 @@ class StateProperties(ClusterHandle):
                 # which a lab never points at another run.
                 pause_context = self._lock if fixed_run(self) is self else nullcontext()
                 self._recording = Recording(
-                    self, find_violations=self._recorded_violations, paused=pause_context
+                    self,
+                    find_violations=self._recorded_violations,
+                    require_verdicts=self._require_verdicts,
+                    paused=pause_context,
                 )
             return self._recording
 

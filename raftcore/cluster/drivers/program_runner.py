@@ -3,9 +3,10 @@
 Each call of a program's client returns a `Wait`. Awaiting it suspends the program and hands the
 Wait to the runner, which submits the command or starts the sleep, and resumes the program later.
 
-An exception or the result False becomes a ProgramFailed event, which is reported as a violation. A
-"mistake" is something that can't be simulated, such as using asyncio or forgetting an `await`. It
-ends the run with a RuleError. docs/decisions/simulation.md has the reasons.
+An exception or the result False, even within a tuple or a list, becomes a ProgramFailed event,
+which is reported as a violation. A "mistake" is something that can't be simulated, such as using
+asyncio or forgetting an `await`. It ends the run with a RuleError. docs/decisions/simulation.md has
+the reasons.
 """
 
 import inspect
@@ -25,7 +26,7 @@ from raftcore.cluster.state.program_state import Line, ProgramState
 from raftcore.cluster.state.world import SimWorld
 from raftcore.errors import Refused, RuleError, UnknownOutcomeError
 from raftcore.user_code.applications.client_programs import program_title
-from raftcore.user_code.applications.functions import describe_error, kind_and_place
+from raftcore.user_code.applications.functions import describe_error, kind_and_place, one_line_text
 from raftcore.user_code.applications.unawaited import (
     AnyCoroutine,
     reporting_unawaited,
@@ -191,8 +192,9 @@ class ProgramRunner:
             for coroutine in unawaited_in([end.value, *frame.f_locals.values()]):
                 self._note_unawaited(coroutine)
                 coroutine.close()
-            if as_bool(end.value) is False:
-                return self._fail(None, ("False", ""), "returned False")
+            results = end.value if isinstance(end.value, tuple | list) else [end.value]
+            if False in map(as_bool, results):
+                return self._fail(None, ("False", ""), f"returned {one_line_text(end.value)}")
             return None
         except _failures() as error:
             self._check_awaited()

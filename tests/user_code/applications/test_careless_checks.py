@@ -1,15 +1,18 @@
 """A check that never ran, or whose result was dropped, does not pass."""
 
 import gc
+import re
 import warnings
 from itertools import product
+from pathlib import Path
 from random import Random
 
 import pytest
 from helpers.seeds import seeds
 
-from raftcore import Cluster, ControlError, RuleError, UnknownOutcomeError
+from raftcore import Cluster, ControlError, Recording, RuleError, UnknownOutcomeError
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.checks.monitor import check_trace
 from raftcore.fuzz import hunt
 
 HELPERS = """
@@ -130,18 +133,30 @@ def test_a_hunt_does_not_pass_without_await():
 
 @pytest.mark.parametrize(
     "result, fails",
-    [("False", True), ("__import__('numpy').False_", True), ("True", False), ("0", False)],
+    [
+        ("False", True),
+        ("__import__('numpy').False_", True),
+        ("False, 'why'", True),
+        ("'why', False", True),
+        ("[True, __import__('numpy').False_]", True),
+        ("True", False),
+        ("0", False),
+        ("None", False),
+        ("True, 'why'", False),
+        ("0, None", False),
+        ("()", False),
+    ],
 )
 def test_a_program_fails_by_returning_false(result: str, fails: bool):
     program = program_of(f"return {result}")
     cluster = run(program)
-    assert ["returned False" in found.sentence for found in cluster.violations] == [
-        True
-    ] * 2 * fails
+    assert len(cluster.violations) == 2 * fails
     if fails:
-        with pytest.raises(RuleError, match="returned False"):
+        sentence = "returned .*False"
+        assert re.search(sentence, cluster.violations[0].sentence)
+        with pytest.raises(RuleError, match=sentence):
             cluster.run_until_finished()
-        assert "returned False" in str(hunt(workload=program, clients=1, seeds=3, cores=1))
+        assert re.search(sentence, str(hunt(workload=program, clients=1, seeds=3, cores=1)))
 
 
 @pytest.mark.parametrize("seed", seeds(20, weekly=200))
@@ -159,12 +174,30 @@ def test_violations_are_empty_only_if_each_invariant_has_run_to_its_end(seed: in
         written_keys.add(key)
         for run_or_fork in cluster, cluster.fork():
             assert "violations" not in repr(run_or_fork)
-            assert run_or_fork.recording.violations.empty
             if missing_keys := [key for key in needed_keys if key not in written_keys]:
-                with pytest.raises(RuleError, match=f"sums.*never checked.*'{missing_keys[0]}'"):
-                    _ = run_or_fork.violations
+                sentence = f"sums.*never checked.*'{missing_keys[0]}'"
+                for run_or_recording in run_or_fork, run_or_fork.recording:
+                    with pytest.raises(RuleError, match=sentence):
+                        _ = run_or_recording.violations
             else:
                 assert not run_or_fork.violations
+                assert run_or_fork.recording.violations.empty
+
+
+def test_a_saved_run_has_no_violations_only_if_each_invariant_had_a_verdict(tmp_path: Path):
+    def saved() -> Recording:
+        cluster.recording.save(tmp_path / "run.parquet")
+        return Recording.load(tmp_path / "run.parquet")
+
+    cluster = Cluster(1, invariants={"has_bob": lambda store: store["bob"] > 0})
+    assert saved().violations.empty
+    write = cluster.submit("SET ada 1")
+    cluster.run_until(lambda: write.done() or len(cluster.recording.violations))
+    with pytest.raises(RuleError, match="has_bob was never checked"):
+        _ = saved().violations
+    saved().to_csv(tmp_path / "tables")
+    cluster.client().set("bob", 1)
+    assert saved().violations.empty
 
 
 def test_an_unchecked_invariant_hides_no_violation():
@@ -172,6 +205,7 @@ def test_an_unchecked_invariant_hides_no_violation():
     cluster = Cluster(1, invariants=invariants)
     cluster.client().set("bo", 1)
     assert [violation.property for violation in cluster.violations] == ["empty"]
+    assert list(cluster.recording.violations["property"]) == ["empty"]
 
 
 def has_only_numbers(store):
@@ -196,7 +230,7 @@ def test_a_hunt_with_an_invariant_checks_that_clients_get_answers(application):
     options = {"invariants": [has_only_numbers], "cores": 1, **application}
     found = hunt(PLANTED_BUGS["43"].rules, seeds=60, wanted="Answered", **options)
     assert found.violation.property == "Answered"
-    assert found.cluster().recording.violations.empty
+    assert not check_trace(found.cluster().trace, found.scenario.config)
     summaries = []
     assert hunt(seeds=8, on_progress=summaries.append, **options) is None
     assert "Answered" not in summaries[-1]

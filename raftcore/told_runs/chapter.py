@@ -126,9 +126,14 @@ def _ambiguous_entries(log: LogView, logs: Collection[LogView]) -> Iterator[str]
     first_index = max(log.base_index, log.last_index - MAX_LISTED_ENTRIES) + 1
     for index in range(first_index, log.last_index + 1):
         rivals = [other for other in logs if has_entry(other, index, log[index].term)]
-        if not all(has_same_entry(rival, log, index) for rival in rivals):
-            sender = f" from {log[index].client_id}" if log[index].client_id else ""
-            yield f"{describe_entry(log[index])}{sender} at index {index}"
+        rivals = [rival for rival in rivals if not has_same_entry(rival, log, index)]
+        if rivals:
+            entry = log[index]
+            sender = f" from {entry.client_id}" if entry.client_id else ""
+            # Two requests of one client may have the same command.
+            if sender and any(rival[index].client_id == entry.client_id for rival in rivals):
+                sender += f" (request {entry.sequence_num})"
+            yield f"{describe_entry(entry)}{sender} at index {index}"
 
 
 def _describe_log(log: LogView) -> str:

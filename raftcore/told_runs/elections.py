@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.facts import outcomes
 from raftcore.facts.logs import has_same_entry
+from raftcore.facts.reach import possible_followers
 from raftcore.facts.tallies import arrived_votes, seeks_pre_votes, tally, votes
 from raftcore.told_runs.incidents import Candidacy, Incident, Lost, Won
 from raftcore.trace.log_view import LogView
@@ -28,6 +29,8 @@ class Elections:
         self._ballots: dict[tuple[ServerId, Term], dict[ServerId, LogView]] = defaultdict(dict)
         """For whom each voter has voted in each term, and with which log of its own."""
         self._received: dict[ServerId, list[RequestVoteReply]] = defaultdict(list)
+        self._supported_terms: dict[ServerId, Term] = {}
+        """The last term in which each server got a vote, among the elections that are told."""
         for position, event in enumerate(trace[:end]):
             self._take(position, event)
         view = trace.view_after(end)
@@ -46,19 +49,27 @@ class Elections:
         """The candidacies in their order, with consecutive losses merged where that is true."""
         stated: list[Incident] = []
         names: set[ServerId] = set()
-        first = last = 0
+        first = last = told_term = 0
         for candidacy in candidacies:
+            # What is said of the votes in a range of terms must hold for all elections in it.
+            supported_term = self._supported_terms.get(candidacy.server, 0)
+            if candidacy.has_supporter:
+                self._supported_terms[candidacy.server] = candidacy.term
+            if candidacy.server not in names:
+                told_term = max(told_term, supported_term)
             names.add(candidacy.server)
             first = min(first, candidacy.term)
             last = max(last, candidacy.term)
+            is_true = told_term < first and self._all_lose(names, first, last)
             if candidacy.outcome != "lost":
                 stated.append(candidacy)
-            elif stated and isinstance(stated[-1], Lost) and self._all_lose(names, first, last):
+            elif stated and isinstance(stated[-1], Lost) and is_true:
                 stated[-1].candidacies.append(candidacy)
             else:
                 stated.append(Lost([candidacy]))
                 names = {candidacy.server}
                 first = last = candidacy.term
+                told_term = supported_term
         return stated
 
     def _all_lose(self, names: Iterable[ServerId], first: Term, last: Term) -> bool:
@@ -119,6 +130,13 @@ def _can_still_win(candidacy: Candidacy, view: ClusterView) -> bool:
     if server.role is not CANDIDATE or server.current_term != candidacy.term:
         return False
     return tally(server.configuration, view.servers.keys() - refusers_of(server)).is_met
+
+
+def is_on_course(candidacy: Candidacy, view: ClusterView) -> bool:
+    """Whether it can still win with the voters that it reaches now."""
+    server = view.servers[candidacy.server]
+    voters = set(possible_followers(view, server)).difference(refusers_of(server))
+    return _can_still_win(candidacy, view) and tally(server.configuration, voters).is_met
 
 
 def refusers_of(candidate: ServerView) -> list[ServerId]:

@@ -13,7 +13,13 @@ from raftcore.facts import outcomes
 from raftcore.facts.tallies import Tally
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, Index, ServerId, Term
-from raftcore.vocabulary.events import Completed, Halted, MembershipChangeEnded, TransferEnded
+from raftcore.vocabulary.events import (
+    Completed,
+    Halted,
+    MembershipChangeEnded,
+    TransferEnded,
+    TransferStarted,
+)
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry
 from raftcore.vocabulary.reasons import Reason
@@ -53,12 +59,13 @@ class Candidacy(Struct):
 
     `votes` are those that have arrived, with its own. A vote of a supporter may not arrive.
     `refusers` are those that have refused by the end of its stretch. `joint_votes` are its votes
-    if only one group of a joint configuration has given it a majority.
+    if only one group of a joint configuration has given it a majority. It is "interrupted" if it
+    is lost only after an action, so that its start is told alone.
     """
 
     server: ServerId
     term: Term
-    outcome: Literal["won", "lost", "open"] = "open"
+    outcome: Literal["won", "lost", "open", "interrupted"] = "open"
     votes: int = 1
     refusers: list[ServerId] = []
     is_behind: bool = False
@@ -221,6 +228,12 @@ class Answered(Struct):
     """Whether the server still leads, although a later term has been won."""
 
 
+class AbandonedTransfer(Struct):
+    """A leader has stopped during this transfer. Its target may still take over."""
+
+    start: TransferStarted
+
+
 class Note(Struct):
     """A remark that stands apart from the story, after its first `position` events."""
 
@@ -232,7 +245,7 @@ class Note(Struct):
 Fault: TypeAlias = Acted | Rebooted | CutOff
 Election: TypeAlias = Candidacy | Lost | Won | SteppedDown
 LogChange: TypeAlias = Replicated | Overwritten | Committed | Deleted | Appended | Installed
-Ending: TypeAlias = Answered | Halted | MembershipChangeEnded | TransferEnded
+Ending: TypeAlias = Answered | Halted | MembershipChangeEnded | TransferEnded | AbandonedTransfer
 Incident: TypeAlias = Fault | Election | LogChange | Missed | Ending | Note
 
 

@@ -16,7 +16,7 @@ from raftcore.facts.tallies import commits_as_raft, tally
 from raftcore.facts.verdicts import verdict
 from raftcore.told_runs import incidents
 from raftcore.told_runs.action_texts import action_texts
-from raftcore.told_runs.elections import Elections, refusers_of
+from raftcore.told_runs.elections import Elections, is_on_course, refusers_of
 from raftcore.told_runs.replication import Losses, Obstacles, Replication
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
@@ -142,6 +142,8 @@ class _Reducer:
                 self.state(self._answer(event))
             case ev.ServerEvent() if type(event) in LOG_EVENTS and self._view.reports_logs:
                 self._take_log_event(event)
+        if isinstance(event, ev.Crashed | ev.Halted):
+            self._note_stop(event.server)
 
     def state(self, incident: incidents.Incident) -> None:
         self.end_stretches()
@@ -167,6 +169,9 @@ class _Reducer:
     def _take_action(self, action: Action, text: str) -> None:
         if isinstance(action, TimeOut):  # The election that it causes is told.
             return
+        for candidacy in self._candidacies.values():
+            if candidacy.outcome == "lost" and is_on_course(candidacy, self._view):
+                candidacy.outcome = "interrupted"  # The action may be why it loses.
         self.end_stretches()
         if isinstance(action, Heal | Restart | Partition):
             self._told_obstacles.clear()
@@ -188,6 +193,10 @@ class _Reducer:
                 )
             case _:
                 self.state(incidents.Acted(action, text))
+
+    def _note_stop(self, name: ServerId) -> None:
+        if transfer := self._view.servers[name].transfer:
+            self.state(incidents.AbandonedTransfer(transfer))
 
     def _take_link(self, event: ev.LinkChanged) -> None:
         self.end_stretches()  # A live cut has no action, and is told where it holds up an entry.

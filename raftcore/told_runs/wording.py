@@ -72,6 +72,8 @@ def word(incident: incidents.Incident, size: int, has_details: bool) -> str:
             text = f"{incident.server} halts: {first_clause}".removesuffix(".")
         case ev.TransferEnded(server=name, target=target):
             text = f"{name}'s transfer of leadership to {target} has failed"
+        case incidents.AbandonedTransfer(start=ev.TransferStarted(server=name, target=target)):
+            text = f"that ends {name}'s part in the transfer of leadership to {target}"
         case ev.MembershipChangeEnded(why=""):
             text = "the membership change is complete"
         case ev.MembershipChangeEnded(server=name, why=why):

@@ -9,8 +9,9 @@ from random import Random
 import pytest
 from helpers.seeds import seeds
 
-from raftcore import Cluster, ControlError
+from raftcore import Cluster, Config, ControlError
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.staging import led_by_s1
 from raftcore.told_runs.teller import tell_terms
 from raftcore.vocabulary import events as ev
 from widgets import Story
@@ -164,3 +165,37 @@ def test_a_story_names_a_property_when_it_is_first_violated(number: str):
     first = cluster.violations[0]
     step = next(step for step in Story("A bug", cluster).steps if first.property in step.caption)
     assert first.sentence.removesuffix(".") in step.caption
+
+
+@pytest.mark.parametrize("delay_ms", [0, 3, 8])
+def test_a_transfer_ends_if_its_leader_crashes(delay_ms: float):
+    cluster = led_by_s1(3)
+    cluster.transfer_leadership("S2")
+    cluster.run_for(delay_ms)
+    cluster.crash("S1")
+    cluster.restart("S1")
+    cluster.crash("S1")
+    cluster.run_for(200)
+    text = story_of(cluster)
+    assert "S1 crashes. That ends S1's part in the transfer of leadership to S2." in text
+    assert text.count("That ends") == 1
+
+
+@pytest.mark.parametrize("delay_ms", [0, 3, 8])
+@pytest.mark.parametrize("fault", ["isolate", "crash"])
+def test_an_election_is_not_lost_before_the_fault_that_decides_it(fault: str, delay_ms: float):
+    cluster = led_by_s1(3, Config())
+    cluster.run_for(100)
+    cluster.crash("S1")
+    cluster.time_out("S2")
+    cluster.run_for(delay_ms)
+    getattr(cluster, fault)("S3")
+    cluster.run_for(100)
+    cluster.time_out("S2")
+    cluster.run_for(10)
+    assert "S2 starts an election for term 2. S3 " in story_of(cluster)
+
+
+def story_of(cluster: Cluster) -> str:
+    chapters = tell_terms(cluster.trace)
+    return " ".join(passage.text for chapter in chapters for passage in chapter.passages)

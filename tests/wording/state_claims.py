@@ -205,7 +205,14 @@ def ring_vote(scene: Scene, voter: str, status: str) -> None:
 def _is_syncing_an_answer(scene: Scene, voter: str) -> bool:
     """Whether the voter may have decided, although no reply has left it."""
     server = scene.servers[voter]
-    return server.is_syncing or not server.runs or server.since > scene.me.since
+    # A wrong rule may change votedFor without an event, which only the sync then reveals.
+    syncs = [at for at, _ in scene.account.events(ev.Synced, voter) if at > scene.end]
+    replies = scene.account.vote_replies(scene.subject, scene.me.term)
+    is_held_back = bool(syncs) and any(
+        reply.source == voter and reply.sent == syncs[0] + 1 and not reply.message.vote_granted
+        for reply in replies
+    )
+    return server.is_syncing or is_held_back or not server.runs or server.since > scene.me.since
 
 
 @claim(r"(?:: |; |, |, and )<SS> refused(?! \()([^,.;]*(?:, with a more up-to-date log)?)")

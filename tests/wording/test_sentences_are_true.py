@@ -26,6 +26,9 @@ RARE_SEEDS = {
     7297: "a candidate gives way to a rival long after its election",
     7364: "an old leader's entries are lost after the new leader has copied its own",
     20273: "a duplicated pre-vote is on its way while the refusal of the vote waits for a sync",
+    92161: "a refusal waits for the sync of a vote that a wrong rule has erased",
+    92173: "a range of lost elections reaches back to one that was told with its votes",
+    92315: "two logs have equal commands of one client, from different requests",
 }
 
 CALLERS = {"__main__", "judge", "own_rules", "runs", "said", "test_sentences_are_true"}

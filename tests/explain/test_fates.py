@@ -281,6 +281,10 @@ def test_a_crashed_server_is_not_said_to_keep_an_entry_that_it_had_not_synced() 
     run_until_view(cluster, lambda view: view.servers["S1"].log.last_index == index)
     cluster.crash("S1")
     assert fate_text(cluster.view, "S1", index) == Mentions("not safe … not synced")
+    for _ in range(4):  # A restart would not bring the entry back.
+        assert "restart" not in why_not_committed(cluster.view, index, "S1")
+        cluster.time_out("S2")
+        cluster.run_for(30)
 
 
 def test_why_says_who_can_win_while_a_cut_off_leader_is_still_followed() -> None:

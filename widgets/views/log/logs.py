@@ -147,6 +147,8 @@ def marked_fate(view: ClusterView, server: ServerView, index: Index) -> Fate | N
     that only crashed servers know to be committed is shown as safe.
     """
     fate = entry_fate(view, server.id, index)
+    if fate is Fate.WILL_BE_OVERWRITTEN and server.id not in view.configuration.members:
+        return None  # No leader may ever send it entries again.
     if fate in (None, Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED, Fate.LOST):
         return fate
     if any(other.alive and other.commit_index >= index for other in view.servers.values()):
@@ -160,15 +162,16 @@ def marked_fate(view: ClusterView, server: ServerView, index: Index) -> Fate | N
 def marked_fates(view: ClusterView, indexes: Iterable[Index]) -> dict[tuple[ServerId, Index], Fate]:
     """The marked fates of all entries at these indexes, in their order, by server and index."""
     marks: dict[tuple[ServerId, Index], Fate] = {}
+    members = view.configuration.members
     for index in indexes:
-        by_entry: dict[Entry, Fate | None] = {}  # most servers have the same entry
+        by_entry: dict[tuple[Entry, bool], Fate | None] = {}  # most servers have the same entry
         for server in view.servers.values():
             if not holds(server.log, index):
                 continue
-            entry = server.log[index]
-            if entry not in by_entry:
-                by_entry[entry] = marked_fate(view, server, index)
-            fate = by_entry[entry]
+            key = server.log[index], server.id in members
+            if key not in by_entry:
+                by_entry[key] = marked_fate(view, server, index)
+            fate = by_entry[key]
             if fate:
                 marks[server.id, index] = fate
     return marks

@@ -6,13 +6,15 @@ from helpers.mentions import Mentions
 from helpers.screen_runs import committed_and_crashed, two_leaders
 
 from raftcore import Cluster, Rules
-from raftcore.checks import Fate
-from raftcore.staging import by_hand, elect
+from raftcore.checks import Fate, why_pending
+from raftcore.staging import by_hand, elect, led_by_s1
 from raftcore.trace.view import ClusterView
 from widgets.page.log_history import LogHistory
 from widgets.page.replay_data import ViewStateBuilder, changed_view_states
 from widgets.page.store_history import StoreHistory
 from widgets.text.cluster_status import chances
+from widgets.views.log.log_grid import log_state
+from widgets.views.log.log_svg import log_svg
 from widgets.views.log.logs import extent, fate_sentence, marked_fates
 
 
@@ -93,3 +95,25 @@ def test_a_page_tells_a_fate_only_with_the_built_in_rules(rules):
     cluster.run_for(200)
     *_, (_, state) = changed_view_states(cluster, ViewStateBuilder(LogHistory(), StoreHistory()))
     assert state["log"]["fate"] == ("will be overwritten" if rules is None else "")
+
+
+@pytest.mark.parametrize("removed", ["", "S1", "S2", "S1 S2"])
+def test_only_the_entries_of_members_are_said_to_be_overwritten(removed: str):
+    cluster = led_by_s1(5)
+    cluster.partition({"S1", "S2", "C1"})
+    cluster.submit("SET x 1", through="S1")
+    cluster.run_for(60)
+    elect(cluster, "S3")
+    for name in removed.split():
+        cluster.run_for(200)
+        cluster.remove_server(name)
+    cluster.run_for(300)
+    view = cluster.view
+    members = {"S1", "S2"}.difference(removed.split())
+    assert {name for name, _ in overwritten(view)} == members
+    state = log_state(view)
+    assert {row["id"] for row in state["servers"] if row["loss_note"]} == members
+    red_notes = [note for note in state["notes"] if note["fate"] == Fate.WILL_BE_OVERWRITTEN]
+    assert {name for note in red_notes for name in note["holders"]} == members
+    for text in log_svg(view), why_pending(view, view.waiting[0]):
+        assert members or "overwritten" not in text

@@ -29,6 +29,7 @@ FORECAST = re.compile(
     r"overwrit(ten|e )|\bsafe\b|\bbe lost|\b(can|can't) (still )?win|must delete|up-to-date log"
     r'|"fate": "\w|"first_loss": \d|"can_win": (true|false)'
     r"|(can|can't|slow to) commit\b|from an older term|leader is possible"
+    r'|"lacks_majority": true|hollow.L|Commit Only Own Term'
 )
 """How a view says what will become of an entry, or who can win or commit."""
 PARTS = ("ring", "logs", "stores", "plot", "match_index")
@@ -70,7 +71,8 @@ def screen(lab: Lab) -> str:
     player.publish()
     views = [view for view in player.playhead.observers if isinstance(view, View)]
     states = [view.view_state(player.playhead.main._frame) for view in views]
-    return json.dumps([*states, *(view.state for view in views)]) + lab.picture()._repr_html_()
+    states += [view.state for view in views if view.watched]  # A closed panel gets no frames.
+    return json.dumps(states) + lab.picture()._repr_html_()
 
 
 def answers(lab: Lab) -> str:
@@ -103,7 +105,7 @@ def test_a_lab_gives_nothing_away_until_the_click(seed: int):
             click(lab, "CoverFates", is_covered=False)
             revealed |= forecasts(screen(lab))
             click(lab, "CoverFates", is_covered=True)
-    assert revealed
+    assert revealed > {"Commit Only Own Term"}
 
 
 @pytest.mark.parametrize("seed", range(4))
@@ -212,11 +214,10 @@ def test_the_click_does_not_reveal_what_a_quiz_hides(hide_fates: bool):
         Player.of(cluster).hide_fates(cluster.now_ms)
         click(lab, "GoToTime", at_ms=moments[1])
         click(lab, "CoverFates", is_covered=False)
-        # A quiz leaves the status, which says that a leader without a majority can't commit.
-        assert forecasts(screen(lab)) <= {"can't commit"}
+        assert not forecasts(screen(lab))
         assert ("until you have answered" in screen(lab)) == hide_fates
         Player.of(cluster).hide_fates(-inf)
-        assert forecasts(screen(lab)) - {"can't commit"}
+        assert forecasts(screen(lab)) >= {"can't commit"}
 
 
 def test_an_answered_quiz_does_not_reveal_what_the_lab_hides():

@@ -9,7 +9,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry
 from widgets.views.base import ViewState
-from widgets.views.log.log_grid import entry_state, log_summary, window, without_verdicts
+from widgets.views.log.log_grid import entry_state, log_summary, window
 from widgets.views.log.log_notes import skipped_note, unsettled_notes
 from widgets.views.log.logs import extent, with_saved_logs
 from widgets.views.log.state import NoteState
@@ -33,14 +33,12 @@ class LogHistory:
         self._links_by_index: dict[ServerId, dict[Index, int]] = {}
         self._skipped: dict[Index, NoteState] = {}
 
-    def follow(self, view: ClusterView, *, hides_fates: bool = False) -> ViewState:
+    def follow(self, view: ClusterView) -> ViewState:
         """Add the entries of this moment, and return the state that refers to them."""
         view = with_saved_logs(view)
         notes = unsettled_notes(view, extent(view))
         self._record_skipped(view)
         summary = log_summary(view, window(view, None, LONGEST_IN_CELLS), notes)
-        if hides_fates:
-            summary["servers"] = without_verdicts(summary["servers"])
         return {
             **summary,
             "tips": [self._record_log(name, server.log) for name, server in view.servers.items()],

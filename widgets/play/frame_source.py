@@ -89,7 +89,7 @@ class RunMoment(Struct, frozen=True):
 
 def without_fates(view: ClusterView) -> ClusterView:
     """The view without the fates of entries and who can win, which could give away a prediction."""
-    return replace(view, entry_history=None)
+    return replace(view, entry_history=None, hides_fates=True)
 
 
 class FrameSource:

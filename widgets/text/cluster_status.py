@@ -64,16 +64,11 @@ class ClusterStatus(Struct, frozen=True):
     unclear: bool = False
 
 
-def bare_status(view: ClusterView) -> ClusterStatus:
-    """Only who leads, with no word on who can commit or win."""
-    claims = [f"{leader.id} leads term {leader.current_term}." for leader in leaders_by_term(view)]
-    return ClusterStatus(" ".join(claims) or "No leader now.", unclear=not claims)
-
-
 def cluster_status(view: ClusterView) -> ClusterStatus:
-    if not view.uses("is_quorum"):
-        return bare_status(view)
     leaders = leaders_by_term(view)
+    if view.hides_fates or not view.uses("is_quorum"):  # Say nothing on who can commit or win.
+        claims = [f"{leader.id} leads term {leader.current_term}." for leader in leaders]
+        return ClusterStatus(" ".join(claims) or "No leader now.", unclear=not claims)
     no_quorum_reason = why_no_quorum(view)
     if not leaders and no_quorum_reason:
         text = _no_quorum_text(view, "No leader", no_quorum_reason)
@@ -150,8 +145,8 @@ def _ability_text(view: ClusterView, leader: ServerView) -> str:
 
 
 def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
-    """Whether a running leader can't commit. With a custom commit rule, that is unknown."""
-    if leader.paused or not (leader.node or commits_as_raft(view, leader)):
+    """Whether to mark a running leader that can't commit. A custom commit rule might let it."""
+    if view.hides_fates or leader.paused or not (leader.node or commits_as_raft(view, leader)):
         return False
     return not can_commit(view, leader) and not may_commit_late(view, leader)
 

@@ -176,9 +176,9 @@ def test_hidden_fates_do_not_say_that_a_leader_cannot_commit():
     cluster.run_for(60)
     cluster.isolate(cluster.leader)
     cluster.run_for(60)
-    for hides_fates in (False, True):
-        servers = ring_state(cluster.view, hides_fates=hides_fates)["servers"]
-        assert any(it["lacks_majority"] for it in servers) != hides_fates
+    for view in (cluster.view, without_fates(cluster.view)):
+        servers = ring_state(view)["servers"]
+        assert any(it["lacks_majority"] for it in servers) != view.hides_fates
 
 
 def test_a_story_shows_the_majority_just_after_a_commit():

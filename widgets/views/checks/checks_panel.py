@@ -8,7 +8,7 @@ search for failures, and the lab can replay a run that a hunt has found.
 
 from raftcore.checks.application_checks import ApplicationCheck
 from raftcore.checks.coverage import Situation
-from raftcore.checks.invariants import INVARIANTS
+from raftcore.checks.invariants import INVARIANTS, CommitOnlyOwnTerm
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
@@ -59,7 +59,8 @@ class ChecksPanel(View):
     _styles = read_assets("js/list_panel.css", "views/checks/checks_panel.css")
 
     def inputs(self, frame: Frame) -> object:
-        return frame.check_report, hunted_violation(frame), frame.view.config.bandwidth_mbps
+        bandwidth_mbps = frame.view.config.bandwidth_mbps
+        return frame.check_report, hunted_violation(frame), bandwidth_mbps, frame.hides_fates
 
     def view_state(self, frame: Frame) -> ChecksState:
         report = frame.check_report
@@ -71,7 +72,11 @@ class ChecksPanel(View):
             rows.append(with_later_violation(row, later_violations.get(check.name)))
         for invariant in checked_properties(report):
             row = invariant_row(invariant, violated_properties, report)
-            rows.append(with_later_violation(row, later_violations.get(invariant.name)))
+            row = with_later_violation(row, later_violations.get(invariant.name))
+            # This name would answer the question of Figure 8.
+            is_hint = frame.hides_fates and invariant is CommitOnlyOwnTerm
+            if row["state"] == "broken" or not is_hint:
+                rows.append(row)
         if report.has_nodes:
             rows += [steps_row(violated_properties, report), PRIVATE_STATE_ROW]
         if frame.view.config.bandwidth_mbps:

@@ -8,9 +8,10 @@ search for failures, and the lab can replay a run that a hunt has found.
 
 from raftcore.checks.application_checks import ApplicationCheck
 from raftcore.checks.coverage import Situation
-from raftcore.checks.invariants import INVARIANTS, CommitOnlyOwnTerm
+from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
+from raftcore.checks.invariants.commitment import CommitOnlyOwnTerm
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, UNCHECKED_WITH_BANDWIDTH, NotConverged
 from raftcore.checks.needs import NOT_REPORTED, checks_all_step_rules

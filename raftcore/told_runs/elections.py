@@ -7,21 +7,22 @@ from collections.abc import Iterable
 from raftcore._support.natural_order import sorted_naturally
 from raftcore.facts import outcomes
 from raftcore.facts.logs import has_same_entry
+from raftcore.facts.reach import possible_followers
 from raftcore.facts.tallies import arrived_votes, seeks_pre_votes, tally, votes
 from raftcore.told_runs.incidents import Candidacy, Incident, Lost, Won
 from raftcore.trace.log_view import LogView
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId, Term
+from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Address, ServerId, Term
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 
 class Elections:
     """The elections in the first `end` events, by the positions at which they begin or are won.
 
-    Their outcomes are known from the start. The votes and `wins` are filled in by `take`, which
-    needs views: so the caller's own pass is the only one that folds the trace.
+    Their outcomes and supporters are known from the start. The votes and `wins` need views, so
+    `take` fills them in during the caller's pass, and the trace is folded only once.
     """
 
     def __init__(self, trace: Trace, end: int) -> None:
@@ -32,23 +33,33 @@ class Elections:
         self._ballots: dict[tuple[ServerId, Term], dict[ServerId, LogView]] = defaultdict(dict)
         """For whom each voter has voted in each term, and with which log of its own."""
         self._received: dict[ServerId, list[RequestVoteReply]] = defaultdict(list)
-        wins = set()
-        last_changes: dict[ServerId, ev.RoleChanged] = {}
-        for position, event in enumerate(trace[:end]):
-            if type(event) is ev.RoleChanged:
-                last_changes[event.server] = event
-                if event.role is CANDIDATE:
-                    self.candidacies[position] = Candidacy(event.server, event.term)
-                elif event.role is LEADER:
-                    wins.add((event.server, event.term))
+        self._supported_terms: dict[ServerId, Term] = {}
+        """The last term in which each server got a vote, among the elections that are told."""
         self._unlost_terms: dict[ServerId, list[Term]] = defaultdict(list)
+        self._find_candidacies(end)
+        self._judge_candidacies(end)
+
+    def _find_candidacies(self, end: int) -> None:
+        latest: dict[tuple[Address, Term], Candidacy] = {}
+        for position, event in enumerate(self._trace[:end]):
+            if type(event) is ev.RoleChanged and event.role is CANDIDATE:
+                candidacy = Candidacy(event.server, event.term)
+                self.candidacies[position] = latest[event.server, event.term] = candidacy
+            elif type(event) is ev.MessageSent and type(event.message) is RequestVoteReply:
+                key = event.target, event.message.term
+                if event.message.vote_granted and not event.copy_of and key in latest:
+                    latest[key].has_supporter = True
+
+    def _judge_candidacies(self, end: int) -> None:
+        changes = [event for event in self._trace[:end] if type(event) is ev.RoleChanged]
+        wins = {(change.server, change.term) for change in changes if change.role is LEADER}
+        last_roles = {change.server: (change.role, change.term) for change in changes}
         for candidacy in sorted(self.candidacies.values(), key=lambda candidacy: candidacy.term):
-            last_change = last_changes[candidacy.server]
-            is_latest = last_change.role is CANDIDATE and last_change.term == candidacy.term
+            is_running = last_roles[candidacy.server] == (CANDIDATE, candidacy.term)
             # After a crash that undoes its start, a server may stand again for the same term.
             if (candidacy.server, candidacy.term) in wins:
                 candidacy.outcome = "won"
-            elif not (is_latest and _can_still_win(candidacy, trace.view_after(end))):
+            elif not (is_running and _can_still_win(candidacy, self._trace.view_after(end))):
                 candidacy.outcome = "lost"
             if candidacy.outcome != "lost":
                 self._unlost_terms[candidacy.server].append(candidacy.term)
@@ -57,19 +68,27 @@ class Elections:
         """The candidacies in their order, with consecutive losses merged where that is true."""
         stated: list[Incident] = []
         names: set[ServerId] = set()
-        first = last = 0
+        first = last = told_term = 0
         for candidacy in candidacies:
+            # What is said of the votes in a range of terms must hold for all elections in it.
+            supported_term = self._supported_terms.get(candidacy.server, 0)
+            if candidacy.has_supporter:
+                self._supported_terms[candidacy.server] = candidacy.term
+            if candidacy.server not in names:
+                told_term = max(told_term, supported_term)
             names.add(candidacy.server)
             first = min(first, candidacy.term)
             last = max(last, candidacy.term)
+            is_true = told_term < first and self._all_lose(names, first, last)
             if candidacy.outcome != "lost":
                 stated.append(candidacy)
-            elif stated and isinstance(stated[-1], Lost) and self._all_lose(names, first, last):
+            elif stated and isinstance(stated[-1], Lost) and is_true:
                 stated[-1].candidacies.append(candidacy)
             else:
                 stated.append(Lost([candidacy]))
                 names = {candidacy.server}
                 first = last = candidacy.term
+                told_term = supported_term
         return stated
 
     def _all_lose(self, names: Iterable[ServerId], first: Term, last: Term) -> bool:
@@ -90,8 +109,6 @@ class Elections:
             case ev.MessageSent(message=RequestVoteReply(vote_granted=True, term=term), copy_of=0):
                 voter = self._trace.view_after(position).servers[event.source]
                 self._ballots[voter.id, term][event.target] = voter.log
-                if candidacy := self._latest.get((event.target, term)):
-                    candidacy.has_supporter = True
             case ev.MessageDelivered(message=RequestVoteReply(vote_granted=True) as vote):
                 self._received[event.target].append(vote)
                 server = self._trace.view_after(position + 1).servers[event.target]
@@ -131,6 +148,13 @@ def _can_still_win(candidacy: Candidacy, view: ClusterView) -> bool:
     if server.role is not CANDIDATE or server.current_term != candidacy.term:
         return False
     return tally(server.configuration, view.servers.keys() - refusers_of(server)).is_met
+
+
+def is_on_course(candidacy: Candidacy, view: ClusterView) -> bool:
+    """Whether it can still win with the voters that it reaches now."""
+    server = view.servers[candidacy.server]
+    voters = set(possible_followers(view, server)).difference(refusers_of(server))
+    return _can_still_win(candidacy, view) and tally(server.configuration, voters).is_met
 
 
 def refusers_of(candidate: ServerView) -> list[ServerId]:

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from raftcore.trace.run import Run
 from widgets.page.steps import step_states
 from widgets.play.frame import Frame
+from widgets.play.frame_source import without_fates
 from widgets.play.notable_events import STEP_ONLY_KINDS, NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.thinning import thinned
@@ -53,7 +54,8 @@ def narrations_of(
             "subject": step_states(view, subject),
         }
         if may_hide_fates:
-            frame = replace(frame_at(run, view.at_ms, check_report), hides_fates=True)
+            frame = frame_at(run, view.at_ms, check_report)
+            frame = replace(frame, view=without_fates(frame.view))
             sentence["covered_text"] = narration_of(frame).text
         sentences.append(sentence)
     return sentences

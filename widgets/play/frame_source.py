@@ -89,7 +89,7 @@ class RunMoment(Struct, frozen=True):
 
 def without_fates(view: ClusterView) -> ClusterView:
     """The view without the fates of entries and who can win, which could give away a prediction."""
-    return replace(view, entry_history=None)
+    return replace(view, entry_history=None, hides_fates=True)
 
 
 class FrameSource:
@@ -220,7 +220,6 @@ class FrameSource:
             position=position,
             paused_position=paused_position,
             discontinuity=previous.discontinuity + 1 if has_jumped else previous.discontinuity,
-            hides_fates=moment.hides_fates,
             compared=compared,
         )
 

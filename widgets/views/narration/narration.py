@@ -43,7 +43,7 @@ class NarrationLine(View):
             narrated_position(frame),
             replaces_status(frame),
             narration_span_ms(frame.view),
-            frame.hides_fates,
+            frame.view.hides_fates,
             frame.lab.notice,
             frame.lab.playing,
             frame.view.at_ms > 0,
@@ -148,7 +148,7 @@ def narration_of(frame: Frame) -> Narration:
         return Narration(clip(f"{cause.sentence}.", MAX_LENGTH), cause.servers)
     if report := narrated_violation(frame, position):
         return _violation_narration(report, frame.trace)
-    return narrate(frame.trace, position, hides_fates=frame.hides_fates)
+    return narrate(frame.trace, position, hides_fates=frame.view.hides_fates)
 
 
 def violation_at_pause(frame: Frame) -> str:

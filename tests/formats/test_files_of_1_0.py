@@ -151,7 +151,8 @@ def test_the_answers_keep_their_score():
 
 def test_the_course_keeps_its_students_tasks_and_points():
     course = load_course(FILES / "course.toml")
-    assert (course.title, course.seed, course.max_total) == ("Distributed Systems", 4711, 100)
+    assert (course.title, course.seed) == ("Distributed Systems", 4711)
+    assert sum(part.weighted(part.max_points) for part in course.assignments) == 100
     groups = {student.id: student.group for student in course.students}
     assert groups == {"1002": "Team A", "1006": "", "ada": "Team A"}
 

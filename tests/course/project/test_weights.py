@@ -32,7 +32,8 @@ def test_the_notebook_of_the_handout_uses_them(tmp_path):
     on_one_core = partial(grade_project, cores=1)
     names = {"grade_project": on_one_core, "load_raft": lambda _: DoesNotSaveVote, "FILE": ""}
     exec(next(cell for cell in cells if "grade_project(" in cell), names)
-    assert (names["report"].points, names["report"].max_points, course.max_total) == (15, 17, 17)
+    assert (names["report"].points, names["report"].max_points) == (15, 17)
+    assert sum(assignment.max_points for assignment in course.assignments) == 17
 
 
 @pytest.mark.slow

@@ -74,10 +74,6 @@ class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     assignments: tuple[Assignment, ...]
     overrides: tuple[Override, ...] = ()
 
-    @property
-    def max_total(self) -> float:
-        return sum(assignment.weighted(assignment.max_points) for assignment in self.assignments)
-
     def with_private_seed(self, folder: Path) -> Course:
         """The course with this folder's seed, if it has a project. Raises ConfigError, OSError."""
         if not any(assignment.project for assignment in self.assignments):

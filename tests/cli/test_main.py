@@ -69,3 +69,10 @@ main([{word!r}, "--help"])
     modules = done.stdout.splitlines()[-1].split()
     assert "raftcore.cli.main" in modules
     assert not {"raftcore.cluster", "raftcore.course", "raftcore.live"} & set(modules)
+
+
+@pytest.mark.parametrize("missing_module", COMMANDS)
+def test_help_offers_only_the_commands_that_are_installed(missing_module, capsys, monkeypatch):
+    monkeypatch.setattr("raftcore.cli.main.find_spec", lambda module: module != missing_module)
+    commands = {name for names in COMMANDS.values() for name in names}
+    assert commands.difference(listed(["--help"], capsys)) == set(COMMANDS[missing_module])

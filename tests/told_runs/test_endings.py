@@ -196,6 +196,20 @@ def test_an_election_is_not_lost_before_the_fault_that_decides_it(fault: str, de
     assert "S2 starts an election for term 2. S3 " in story_of(cluster)
 
 
+@pytest.mark.parametrize("seed", range(4))
+def test_a_partition_is_told_with_the_servers_that_exist_by_then(seed: int):
+    random = Random(seed)
+    cluster = led_by_s1(3)
+    for newcomer in "S4", "S5", "S6":
+        first, second = random.sample(cluster.server_ids, 2)
+        others = [name for name in cluster.server_ids if name not in (first, second)]
+        cluster.partition([first], [second])
+        cluster.heal()
+        cluster.add_server(newcomer)
+        cluster.run_for(300)
+        assert f"3 groups: {first} | {second} | {' '.join(others)}." in story_of(cluster)
+
+
 def story_of(cluster: Cluster) -> str:
     chapters = tell_terms(cluster.trace)
     return " ".join(passage.text for chapter in chapters for passage in chapter.passages)

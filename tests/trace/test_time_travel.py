@@ -4,6 +4,7 @@ import gc
 import weakref
 from itertools import accumulate
 from random import Random
+from unittest.mock import Mock
 
 import pytest
 from helpers.recorded_runs import run_of
@@ -199,3 +200,17 @@ def test_views_are_equal_whatever_follows_them() -> None:
     fork.client("C1").set("x", 3)
     assert cluster.view.servers[cluster.leader].log != fork.view.servers[cluster.leader].log
     assert ours == theirs
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_going_back_and_forth_across_a_keyframe_folds_each_event_once(seed, monkeypatch):
+    random = Random(seed)
+    cluster = Cluster(seed=seed)
+    cluster.run_until(lambda: len(cluster.trace) > 4 * KEYFRAME_EVERY)
+    cluster.trace.view_after(len(cluster.trace))
+    counted_fold = Mock(side_effect=trace.apply_event)
+    monkeypatch.setattr(trace, "apply_event", counted_fold)
+    keyframe = random.choice([1, 2, 3]) * KEYFRAME_EVERY
+    for _ in range(50):
+        cluster.trace.view_after(keyframe + random.randint(-20, 20))
+    assert 0 < counted_fold.call_count <= KEYFRAME_EVERY + 20

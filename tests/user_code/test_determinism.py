@@ -103,3 +103,18 @@ def test_a_fork_says_that_a_rule_may_have_been_reloaded() -> None:
     mine.__code__ = corrected.__code__  # as %autoreload does
     with pytest.raises(RuleError, match=r"\(mine\).*changed.*autoreload.*new cluster"):
         cluster.fork(at_ms=200)
+
+
+@pytest.mark.parametrize("server", ["S1", "S2", "S3"])
+def test_a_fork_reports_a_nondeterministic_rule_of_one_server(server: str) -> None:
+    deadlines = count(200)
+
+    def start(me):
+        start_election(me)
+        me.deadline_ms = me.now_ms + next(deadlines)
+
+    cluster = Cluster(size=3, rules={server: Rules(start_election=start)}, config=FIGURE_2)
+    cluster.isolate(server)
+    cluster.run_for(1_000)
+    with pytest.raises(RuleError, match=rf"start_election \(start\).*not deterministic.* {PLACE}$"):
+        cluster.fork()

@@ -23,6 +23,7 @@ from widgets.play.pacer import start_pacer
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.views.base import View
+from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.narration.narration import NarrationLine
 
 FORECAST = re.compile(
@@ -106,6 +107,17 @@ def test_a_lab_gives_nothing_away_until_the_click(seed: int):
             revealed |= forecasts(screen(lab))
             click(lab, "CoverFates", is_covered=True)
     assert revealed > {"Commit Only Own Term"}
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_open_checks_follow_each_click_on_reveal(seed: int):
+    cluster, _ = diverging_run(seed)
+    with Lab(cluster, playing=False, hide_fates=True) as lab:
+        panel = ChecksPanel().follow(lab._player)
+        for is_covered in (True, False, True, False):
+            click(lab, "CoverFates", is_covered=is_covered)
+            lab._player.publish()
+            assert ("Commit Only Own Term" in json.dumps(panel.state)) != is_covered
 
 
 @pytest.mark.parametrize("seed", range(4))

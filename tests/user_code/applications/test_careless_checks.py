@@ -200,6 +200,18 @@ def test_a_saved_run_has_no_violations_only_if_each_invariant_had_a_verdict(tmp_
     assert saved().violations.empty
 
 
+@pytest.mark.parametrize("seed", range(3))
+def test_a_saved_run_needs_no_verdict_if_its_clients_only_gave_up(seed: int, tmp_path: Path):
+    cluster = Cluster(3, seed, invariants={"has_bob": lambda store: store["bob"] > 0})
+    for name in Random(seed).sample(cluster.server_ids, 2):
+        cluster.crash(name)
+    with pytest.raises(UnknownOutcomeError):
+        cluster.client().set("bob", 1)
+    cluster.recording.save(tmp_path / "run.parquet")
+    assert not cluster.violations
+    assert Recording.load(tmp_path / "run.parquet").violations.empty
+
+
 def test_an_unchecked_invariant_hides_no_violation():
     invariants = {"misspelt": lambda store: store["bob"] > 0, "empty": lambda store: not store}
     cluster = Cluster(1, invariants=invariants)

@@ -106,15 +106,19 @@ def test_a_fork_says_that_a_rule_may_have_been_reloaded() -> None:
 
 
 @pytest.mark.parametrize("server", ["S1", "S2", "S3"])
-def test_a_fork_reports_a_nondeterministic_rule_of_one_server(server: str) -> None:
-    deadlines = count(200)
+def test_a_hunt_names_the_nondeterministic_rule_of_one_server(server: str) -> None:
+    draws = count()
 
     def start(me):
         start_election(me)
-        me.deadline_ms = me.now_ms + next(deadlines)
+        me.deadline_ms -= next(draws) * 1e-9
 
-    cluster = Cluster(size=3, rules={server: Rules(start_election=start)}, config=FIGURE_2)
-    cluster.isolate(server)
-    cluster.run_for(1_000)
-    with pytest.raises(RuleError, match=rf"start_election \(start\).*not deterministic.* {PLACE}$"):
-        cluster.fork()
+    def vote(me, request):
+        if request.candidate_id == server:
+            raise ValueError("in each replay")
+        return refuse_vote(me, Reason.LOG_BEHIND)
+
+    rules = dict.fromkeys(["S1", "S2", "S3"], Rules(answer_request_vote=vote))
+    rules[server] = Rules(start_election=start, answer_request_vote=vote)
+    found = hunt(rules, seeds=1, size=3, cores=1, on_progress=silent, config=FIGURE_2)
+    assert re.match(rf"seed 0: .*start_election \(start\).*not deterministic.* {PLACE}", str(found))

@@ -103,3 +103,22 @@ def test_a_fork_says_that_a_rule_may_have_been_reloaded() -> None:
     mine.__code__ = corrected.__code__  # as %autoreload does
     with pytest.raises(RuleError, match=r"\(mine\).*changed.*autoreload.*new cluster"):
         cluster.fork(at_ms=200)
+
+
+@pytest.mark.parametrize("server", ["S1", "S2", "S3"])
+def test_a_hunt_names_the_nondeterministic_rule_of_one_server(server: str) -> None:
+    draws = count()
+
+    def start(me):
+        start_election(me)
+        me.deadline_ms -= next(draws) * 1e-9
+
+    def vote(me, request):
+        if request.candidate_id == server:
+            raise ValueError("in each replay")
+        return refuse_vote(me, Reason.LOG_BEHIND)
+
+    rules = dict.fromkeys(["S1", "S2", "S3"], Rules(answer_request_vote=vote))
+    rules[server] = Rules(start_election=start, answer_request_vote=vote)
+    found = hunt(rules, seeds=1, size=3, cores=1, on_progress=silent, config=FIGURE_2)
+    assert re.match(rf"seed 0: .*start_election \(start\).*not deterministic.* {PLACE}", str(found))

@@ -4,6 +4,7 @@ import argparse
 import os
 import sys
 from collections.abc import Sequence
+from difflib import get_close_matches
 from importlib import import_module
 from importlib.util import find_spec
 from io import TextIOWrapper
@@ -66,6 +67,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _run(words: Sequence[str]) -> int:
     # Without a command, `open` is meant, as in `raft-lab --port 9000`.
     if not words or (words[0].startswith("-") and words[0] not in ("-h", "--help", "--version")):
+        # JupyterLab would refuse a mistyped option only after the notebooks have been copied.
+        if words and (meant := get_close_matches(words[0], ("--help", "--version"), cutoff=0.8)):
+            raise ConfigError(f"there is no option {words[0]}; did you mean {meant[0]}?")
         words = ["open", *words]
     if words[0] in LIVE_COMMANDS or words[0] in VERBS:
         raise ConfigError(f"{words[0]} is a command of live mode; use raft-lab live {words[0]}")
@@ -93,7 +97,7 @@ def _lab_parser(command: str) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="raft-lab",
         description="A Jupyter lab for the Raft consensus algorithm. Without a command, raft-lab "
-        "opens the tour in JupyterLab.",
+        "opens the tour in JupyterLab, which gets options such as --port and --no-browser.",
         epilog="For the options of a command, run raft-lab COMMAND --help.",
         suggest_on_error=True,
     )

@@ -76,3 +76,13 @@ def test_help_offers_only_the_commands_that_are_installed(missing_module, capsys
     monkeypatch.setattr("raftcore.cli.main.find_spec", lambda module: module != missing_module)
     commands = {name for names in COMMANDS.values() for name in names}
     assert commands.difference(listed(["--help"], capsys)) == set(COMMANDS[missing_module])
+
+
+@pytest.mark.parametrize("option", ["--help", "--version"])
+def test_a_mistyped_option_is_named_and_opens_nothing(option, capsys, monkeypatch):
+    monkeypatch.setattr("raftcore.cli.open_tour.run", lambda _: pytest.fail("it opens the tour"))
+    for place in range(2, len(option) - 1):
+        head, first, second, tail = option[:place], *option[place : place + 2], option[place + 2 :]
+        for word in (head + second + first + tail, head + first * 2 + second + tail):
+            assert main([word]) == 2
+            assert option in capsys.readouterr().err

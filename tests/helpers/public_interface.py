@@ -77,9 +77,16 @@ def signature_of(value: Any) -> Signature:
 
 def command_parsers() -> dict[str, ArgumentParser]:
     """The parser of each command, such as "raft-lab live serve"."""
-    parsers = {}
-    for parent in (_lab_parser("--help"), _live_parser()):
-        for action in parent._actions:  # argparse has no public list of a parser's arguments
-            if isinstance(action, _SubParsersAction):
-                parsers |= {f"{parent.prog} {name}": each for name, each in action.choices.items()}
-    return parsers
+    # A parser knows only the options of the command that it was made for.
+    lab_parsers = {
+        f"raft-lab {name}": _subparsers(_lab_parser(name))[name]
+        for name in _subparsers(_lab_parser("--help"))
+    }
+    live_parsers = _subparsers(_live_parser())
+    return lab_parsers | {f"raft-lab live {name}": each for name, each in live_parsers.items()}
+
+
+def _subparsers(parent: ArgumentParser) -> dict[str, ArgumentParser]:
+    # argparse has no public list of a parser's arguments
+    [commands] = [action for action in parent._actions if isinstance(action, _SubParsersAction)]
+    return commands.choices

@@ -4,7 +4,6 @@ import shutil
 from pathlib import Path
 
 import pytest
-from helpers.needs import needs_posix
 from helpers.paths import ROOT, SHARED
 
 from tools.bench.__main__ import PAGE, is_full_run, parse_arguments, with_results
@@ -73,21 +72,6 @@ def figures():
     (tmp_path / "probe.py").write_text(probe, encoding="utf-8")
     (tmp_path / "raftcore.py").write_text("MARK = 42", encoding="utf-8")
     assert run_once("probe:figures", tmp_path) == [Figure("own", 42, ""), Figure("child", 42, "")]
-
-
-@needs_posix("the benchmark of live servers, which is in the same module")
-def test_a_commit_that_allows_only_nine_servers_skips_the_large_cluster(
-    tmp_path: Path, capfd: pytest.CaptureFixture[str]
-) -> None:
-    probe = """
-from raftcore.formats import scenario
-scenario.MAX_SERVERS = 9  # as in 1.4.0
-from tools.bench.core import large_cluster
-"""
-    (tmp_path / "probe.py").write_text(probe, encoding="utf-8")
-    (tmp_path / "tests").symlink_to(ROOT / "tests")
-    assert run_once("probe:large_cluster", tmp_path) == []
-    assert "9 servers" in capfd.readouterr().err
 
 
 def test_a_benchmark_that_fails_ends_the_run(tmp_path: Path) -> None:

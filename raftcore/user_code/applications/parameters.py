@@ -56,6 +56,9 @@ class Parameters:
         )
         self.hints = tuple(map(_hint, parameters))
         self._usage = " ".join([verb, *self.hints])
+        first_name = next(iter(signature_of(function).parameters))
+        if first_name != "store":  # The user may have left that parameter out.
+            self._usage += f" (the function's first parameter, {first_name}, gets the store)"
 
     def bind(self, arguments: Sequence[object], keywords: Mapping[str, object]) -> tuple[str, ...]:
         """Encode Python arguments as texts that `convert` turns back. Raises CommandError."""

@@ -61,7 +61,7 @@ capitals may cost you points.
 
 The cell sends nothing. Upload the ZIP file, or if your course uses nbgrader, run \
 `!nbgrader submit {name}` in a new cell. To get the ZIP file from a JupyterHub, right-click it in \
-the file browser, and choose *Download*."""
+the file browser (*View → File Browser*), and choose *Download*."""
 
 TRY_IT = """## Try it
 
@@ -88,8 +88,9 @@ and **Another one** asks the same question about a new situation, for practice."
 
 CHALLENGE = """## Challenge: {name}
 
-Reach the goal above the servers with as few actions as possible. The *Goal* menu has hints, and \
-**Undo** takes back a mistake. Your best solution is saved automatically."""
+Reach the goal above the servers with as few actions as possible. **Play** lets time pass, and \
+is not an action. The *Goal* menu has hints, and **Undo** takes back a mistake. \
+Your best solution is saved automatically."""
 
 
 def write_handout(course: Course, folder: Path, only: str | None = None) -> list[str]:

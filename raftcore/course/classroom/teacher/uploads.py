@@ -90,7 +90,8 @@ NOT_AN_ID = re.compile(rf"{SUBMISSION.pattern}|.*\d{{4}}-\d\d-\d\d.*")
 
 LAYOUT_ADVICE = (
     "use an unchanged download from Canvas, Moodle or Gradescope, or a folder that directly "
-    "contains one folder or file per student, named after the id"
+    "contains one folder or file per student, named after the id. That also holds for a single "
+    "student's ZIP file"
 )
 
 

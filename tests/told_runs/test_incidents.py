@@ -146,11 +146,16 @@ def test_a_reader_knows_at_each_message_whether_it_can_arrive_and_who_leads(told
             assert event.target in reader.down or event.target not in view.servers, event
 
 
-def test_the_story_has_each_fault_in_its_order(told: Told):
-    chapters = tell_terms(told.trace)
+@pytest.mark.parametrize("has_details", [False, True])
+def test_the_story_has_each_fault_in_its_order(told: Told, has_details: bool):
+    # An answer between a crash and a restart separates them only if the details are told.
+    stretches = reduce_trace(told.trace, len(told.trace), has_details)
+    stated = [incident for stretch in stretches for incident in stretch.incidents]
+    faults = [incident for incident in stated if isinstance(incident, incidents.Fault)]
+    chapters = tell_terms(told.trace, max_commands=inf if has_details else -1)
     story = " ".join(passage.text for chapter in chapters for passage in chapter.passages).lower()
-    for fault, _, _ in told.incidents(incidents.Fault):
-        clause = word(fault, size=0, has_details=True).lower()
+    for fault in faults:
+        clause = word(fault, size=0, has_details=has_details).lower()
         assert clause in story
         _, _, story = story.partition(clause)
 

@@ -61,7 +61,7 @@ capitals may cost you points.
 
 The cell sends nothing. Upload the ZIP file, or if your course uses nbgrader, run \
 `!nbgrader submit {name}` in a new cell. To get the ZIP file from a JupyterHub, right-click it in \
-the file browser (*View → File Browser*), and choose *Download*."""
+the file browser (*File Browser* in the menu *View*), and choose *Download*."""
 
 TRY_IT = """## Try it
 

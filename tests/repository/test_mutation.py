@@ -206,3 +206,10 @@ def test_a_test_that_fails_anyway_kills_no_mutant(project):
 
 def test_an_unknown_commit_is_refused(project):
     assert "no-such-branch" in run_tool(project, "--since=no-such-branch", succeeds=False)
+
+
+def test_a_library_may_start_threads_although_warnings_are_errors(project):
+    test = f"import pandas\nimport pyarrow\n{WEAK_TEST}"
+    write(project, {"tests/test_term.py": test, "pytest.ini": "[pytest]\nfilterwarnings = error\n"})
+
+    assert "2 killed" in run_tool(project, "raftcore")

@@ -136,3 +136,12 @@ def test_the_handout_has_what_is_assigned_and_nothing_private(
 
     assert main(HANDOUT) == 2
     assert "already exists" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("groups", [False, True])
+def test_every_homework_says_where_the_id_goes(groups: bool) -> None:
+    assignment = Assignment(name="rules", exercises=("01",), groups=groups)
+    start = next(iter(homework_cells(assignment, [])))
+    text = "".join(start["source"])
+    assert "your-id" in text
+    assert ("group" in text) == groups

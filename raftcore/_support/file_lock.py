@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from threading import Event
 
-from raftcore._support.stopwatch import Stopwatch
+from raftcore._support.held_files import patiently
+from raftcore._support.stopwatch import Stopwatch, pause
 
 ABANDONED_S = 10.0
 """A lock that is held for this long belongs to a process that was killed."""
@@ -23,17 +23,17 @@ def locked(path: Path) -> Iterator[None]:
     lock = path.with_name(f".{path.name[:50]}.lock")
     watch = Stopwatch()
     while not _try_lock(lock) and watch.seconds < ABANDONED_S:
-        Event().wait(RETRY_S)
+        pause(RETRY_S)
     try:
         yield
     finally:
         with suppress(OSError):  # it was never created, or another process has taken it over
-            lock.unlink()
+            patiently(lock.unlink)
 
 
 def _try_lock(lock: Path) -> bool:
     try:
-        lock.touch(exist_ok=False)
+        patiently(lock.touch, exist_ok=False)  # Windows refuses while the last lock is deleted
     except FileExistsError:
         return False
     except OSError:  # Nobody can save in this folder, which the attempt to save will report.

@@ -1,4 +1,4 @@
-"""The real clocks: to report how fast a search is, to end it in time, and to date a file.
+"""The real clocks: to report how fast a search is, to end it in time, to wait, and to date a file.
 
 A simulated run never depends on these times.
 """
@@ -15,6 +15,11 @@ class Stopwatch:
     @property
     def seconds(self) -> float:
         return time.perf_counter() - self._start_s
+
+
+def pause(seconds: float) -> None:
+    """Sleep. With 0, only let other threads and processes run."""
+    time.sleep(seconds)
 
 
 def local_time() -> tuple[int, int, int, int, int, int]:

@@ -9,12 +9,12 @@ import json
 import sys
 from contextlib import closing
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from zipfile import is_zipfile
 
 from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.portable_paths import scratch_folder
 from raftcore._support.printable import printable
 from raftcore._support.progress_line import ProgressLine
 from raftcore.arguments.file_sizes import check_file_size
@@ -168,8 +168,7 @@ def grade(args: argparse.Namespace) -> int:
     Raises ConfigError, FileError, GraderError and OSError.
     """
     try:
-        with TemporaryDirectory(prefix="raft-submissions-") as name:
-            scratch = Path(name)
+        with scratch_folder("raft-submissions-") as scratch:
             if not args.one and _is_download(args.submissions):
                 args.submissions = _unpack_download(args.submissions, scratch)
             course = load_course(args.course) if args.course else _course_from_options(args)

@@ -117,7 +117,7 @@ def _lab_parser(command: str) -> argparse.ArgumentParser:
 
 def _live_parser() -> argparse.ArgumentParser:
     if os.name != "posix":
-        raise ConfigError("raft-lab live needs Linux or macOS")
+        raise ConfigError("raft-lab live needs Linux, macOS or WSL")
     parser = argparse.ArgumentParser(
         prog="raft-lab live",
         description="Run Raft servers as real processes, and send them commands.",

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from raftcore.arguments.public import public_module
 
 if os.name != "posix":
-    raise ImportError("raftcore.live needs Linux or macOS; on Windows, use it in WSL")
+    raise ImportError("raftcore.live needs Linux, macOS or WSL")
 
 
 if TYPE_CHECKING:

@@ -1,8 +1,10 @@
-"""Reads, writes and combines the Parquet files of a campaign."""
+"""Reads, writes and combines the Parquet files of a campaign.
+
+pyarrow never gets a path, since it would take one such as "runs-12:30" for a URL.
+"""
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from functools import partial
 from pathlib import Path
 
 import pyarrow as pa
@@ -16,20 +18,25 @@ from raftcore.errors import FileError
 
 def write_parquet(file: Path, rows: pa.Table) -> None:
     """Replace one file atomically. Raises OSError."""
+
+    def write(path: Path) -> None:
+        with path.open("wb") as stream:
+            pq.write_table(rows, stream)
+
     with Uninterrupted():  # pyarrow's writer loses interrupts
-        save_atomically(file, partial(pq.write_table, rows))
+        save_atomically(file, write)
 
 
 def read_parquet(file: Path) -> pa.Table:
     """The rows of one file. Raises FileError if it is damaged, and OSError."""
     with _damage_reported(file):
-        return pq.read_table(file, partitioning=None)
+        return pq.ParquetFile(pa.BufferReader(file.read_bytes())).read()
 
 
 def read_schema(file: Path) -> pa.Schema:
     """The columns and metadata of one file, without its rows. Raises like `read_parquet`."""
-    with _damage_reported(file):
-        return pq.read_schema(file)
+    with _damage_reported(file), file.open("rb") as stream:
+        return pq.read_schema(stream)
 
 
 @contextmanager

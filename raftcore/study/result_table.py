@@ -17,7 +17,6 @@ import msgspec
 import pandas as pd
 import pyarrow as pa
 import pyarrow.compute as pc
-import pyarrow.parquet as pq
 
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr
@@ -337,17 +336,13 @@ def _unify_types(folder: Path) -> pa.Schema:
     Returns these types. They differ if a measure has only integers, or no values, in some files.
     """
     files = sorted(folder.glob("*.parquet"))
-    schemas = [pq.read_schema(file) for file in files]
+    schemas = [read_schema(file) for file in files]
     common_schema = (
         pa.unify_schemas(schemas, promote_options="permissive") if schemas else pa.schema([])
     )
     for file, schema in zip(files, schemas, strict=True):
         if schema != common_schema:
-            rows = (
-                pq.read_table(file, partitioning=None)
-                .select(common_schema.names)
-                .cast(common_schema, safe=False)
-            )
+            rows = read_parquet(file).select(common_schema.names).cast(common_schema, safe=False)
             write_parquet(file, rows.replace_schema_metadata(schema.metadata))
     return common_schema
 

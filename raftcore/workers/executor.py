@@ -8,11 +8,14 @@ from collections.abc import Callable
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from functools import partial
 from threading import Lock
+from typing import Any
+from weakref import WeakSet
 
 from raftcore._support.reprs import summary
 from raftcore.arguments.public import public_class
 from raftcore.workers.cores import count_cores
 from raftcore.workers.process import Worker
+from raftcore.workers.waiting import first_done
 
 
 @public_class
@@ -32,6 +35,7 @@ class LocalProcesses(Executor):
         self._lock = Lock()
         self._workers: list[Worker] = []
         self._idle_workers: list[Worker] = []
+        self._futures: WeakSet[Future[Any]] = WeakSet()
         self._is_closed = False
 
     def __repr__(self) -> str:
@@ -44,7 +48,9 @@ class LocalProcesses(Executor):
 
         The future has its result or exception, or a WorkerLostError if the process ended.
         """
-        return self._threads.submit(self._call, partial(work, *values, **named))
+        future = self._threads.submit(self._call, partial(work, *values, **named))
+        self._futures.add(future)
+        return future
 
     def _call[T](self, work: Callable[[], T]) -> T:
         worker = self._acquire_worker()
@@ -71,8 +77,15 @@ class LocalProcesses(Executor):
             cancel_futures: Whether to cancel pending calls and stop immediately, regardless of
                 `wait`.
         """
-        if wait and not cancel_futures:
-            self._threads.shutdown()
+        try:
+            if wait and not cancel_futures:
+                for future in list(self._futures):
+                    if not future.cancelled():
+                        first_done([future])
+        finally:  # also after an interrupt
+            self._stop()
+
+    def _stop(self) -> None:
         with self._lock:
             self._is_closed = True
         self._threads.shutdown(wait=False, cancel_futures=True)

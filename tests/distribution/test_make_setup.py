@@ -21,7 +21,8 @@ pytestmark = [
 PYTHON = """#!/bin/sh
 case "$1 $2" in
     "-m venv") mkdir -p "$3/bin" && cp "$0" "$3/bin/python";;
-    "-m pip") {pip};;
+    "-m ensurepip") test ! -f no-ensurepip && rm no-pip;;
+    "-m pip") test ! -f no-pip || exit 1; test "$3" = --version || {{ {pip}; }};;
     "--version ") echo Python 3.{minor}.0;;
     *version_info*) exec '{real}' -c "
 import collections, sys
@@ -100,6 +101,22 @@ def test_naming_another_python_than_that_of_the_environment_says_what_to_remove(
     assert refused.returncode != 0
     for fact in ("Python 3.15", "Python 3.14", "rm -rf .venv"):
         assert fact in refused.stdout
+
+
+@pytest.mark.parametrize("can_get_pip", [True, False])
+def test_an_environment_that_uv_has_made_gets_pip(source, can_get_pip):
+    python(source, 15)
+    subprocess.run([source / "python3.15", "-m", "venv", source / ".venv"], check=True)
+    (source / "no-pip").touch()
+    if not can_get_pip:
+        (source / "no-ensurepip").touch()
+
+    result = make(source, "setup")
+
+    assert (result.returncode == 0) == can_get_pip
+    assert ("python3-venv" in result.stdout) != can_get_pip
+    assert "connection" not in result.stdout
+    assert (source / ".venv" / "bin" / "python").exists()
 
 
 def test_an_environment_whose_python_is_gone_says_what_to_remove(source):

@@ -105,18 +105,44 @@ def test_the_readme_and_the_handout_have_the_commands_for_windows(tmp_path: Path
     write_files(tmp_path, {"course.toml": '[[assignments]]\nname = "one"\nexercises = ["01"]'})
     assert main(["handout", "course.toml"]) == 0
     guide = (ROOT / "docs/use/troubleshooting.md").read_text("utf-8")
-    [commands] = re.findall(r"    py -m venv.*\n(?:    .*\n)+", guide)
+    blocks = re.findall(r"    (?:py -m venv|uv tool run).*\n(?:    .*\n)*", guide)
+    assert len(blocks) == 2
     for readme in (ROOT / "README.md", Path("handout/README.md")):
-        assert commands in readme.read_text("utf-8")
+        assert all(block in readme.read_text("utf-8") for block in blocks)
 
 
-def test_on_windows_the_grader_says_how_to_grade_work_without_code(tmp_path, monkeypatch, capsys):
+NOT_IN_POWERSHELL = re.compile(
+    r"&&|\bdo$|^(source|export|\.) |^\w+=|^(mkdir|rm) -|^mkdir [^ ,]+ |\*\.|\\activate|^sudo"
+)
+
+
+def test_a_command_that_powershell_lacks_comes_with_its_system_or_with_another_version():
+    pages = [
+        page
+        for part in ("use", "teach", "your_raft")
+        for page in (ROOT / "docs" / part).rglob("*.md")
+    ]
+    checked_count = 0
+    for page in pages:
+        text = re.sub(r"(?s)```(?!sh\n)\w+\n.*?```", "", page.read_text("utf-8"))
+        introduction, *sections = text.split("\n## ")
+        for section in sections:
+            lines = re.findall(r"(?m)^    +(\S.*)", section)
+            lines += "".join(re.findall(r"(?s)```sh\n(.*?)```", section)).splitlines()
+            if commands := list(filter(NOT_IN_POWERSHELL.search, lines)):
+                checked_count += 1
+                is_explained = re.search("Debian|In PowerShell", section) or "WSL" in introduction
+                assert is_explained, (page, commands)
+    assert checked_count
+
+
+def test_on_windows_the_grader_names_both_ways_to_grade_code(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("platform.system", lambda: "Windows")
     course = 'students = [{id = "ada"}]\n[[assignments]]\nname = "one"\nexercises = ["01"]'
     write_files(tmp_path, {"course.toml": course, "class/ada/a.py": ""})
     assert main(["grade", "class", "--course", "course.toml"]) == 2
-    assert "--assignment" in capsys.readouterr().err
+    assert re.search("WSL.*--no-isolation", capsys.readouterr().err)
 
 
 @pytest.mark.parametrize("name", ["one", "One"])
@@ -131,5 +157,5 @@ def test_an_assignments_folder_is_found_in_any_case(name, tmp_path, monkeypatch,
 
 
 def test_a_handout_with_a_wheel_has_the_commands_for_each_system():
-    folders = re.findall(r"venv.(\w+).* pip install .*lab\.whl", how_to_start("lab.whl"))
+    folders = re.findall(r"raft-env.(\w+).* pip install .*lab\.whl", how_to_start("lab.whl"))
     assert folders == ["bin", "Scripts"]

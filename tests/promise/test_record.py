@@ -22,8 +22,6 @@ in CHANGELOG.md, run this test with --rewrite, and check that the entry explains
 
 
 def marks_of(topic: str) -> list[pytest.MarkDecorator]:
-    if topic == "class":
-        return [needs_posix("grading code")]
     if topic == "interface":
         return [needs_posix("raftcore.live")]
     return [pytest.mark.slow] if topic in SLOW_TOPICS else []

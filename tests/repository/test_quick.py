@@ -10,7 +10,9 @@ def test_every_folder_has_quick_tests():
     folders = {path.relative_to(TESTS).parts[0] for path in TESTS.glob("*/**/test_*.py")}
     listed = {line.split("/")[1] for line in LINES if line.startswith("tests/")}
 
-    assert folders - listed == {"browser", "live", "site"}, "add the new folder to tests/quick.txt"
+    assert folders - listed == {"browser", "live", "site", "windows"}, (
+        "add the new folder to tests/quick.txt"
+    )
 
 
 def test_no_line_is_in_a_folder_that_skips_itself():

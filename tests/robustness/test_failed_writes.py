@@ -4,87 +4,17 @@ import errno
 import io
 import os
 import shutil
-from collections.abc import Callable
-from contextlib import chdir
-from functools import cache
 from pathlib import Path
 
-import pyarrow as pa
 import pytest
-from helpers.classes import answer, write_files
+from helpers.classes import write_files
 from helpers.needs import needs_posix
 from helpers.product_code import called_name, files_with
+from helpers.writers import ADD_FILES, GRADE, REPLACE_FILES, command, contents, work_folder
 
-from raftcore import Cluster
-from raftcore._support.lab_files import LABS, lab_files
-from raftcore.cli.main import _run, main
-from raftcore.course import hand_in
-from raftcore.study.part_files import write_parquet
-from widgets import Step, Story, to_html
+from raftcore._support.lab_files import lab_files
+from raftcore.cli.main import main
 
-COURSE = """students = [{ id = "ada" }]
-[[assignments]]
-name = "one"
-challenges = ["Two leaders"]
-"""
-GRADE = ["grade", "submitted", "--course", "course.toml", "--cores", "1"]
-
-Writer = Callable[[Path], object]
-
-
-@cache
-def short_run() -> Cluster:
-    cluster = Cluster(size=1)
-    cluster.run_for(400)
-    return cluster
-
-
-def command(*words: object) -> None:
-    _run([str(word) for word in words])
-
-
-def create_live_cluster(folder: Path) -> None:
-    from raftcore.live.cluster_file import create_cluster  # noqa: PLC0415  not on Windows
-
-    create_cluster(folder, 1, traced=True, addresses=["127.0.0.1:7001"])
-
-
-def save_campaign_part(folder: Path) -> None:
-    write_parquet(folder / "part.parquet", pa.table({"seed": [1]}))
-
-
-def write_assignment(folder: Path) -> None:
-    notebook = LABS / "exercises/01_answer_request_vote.ipynb"
-    command("assignment", notebook, "--for", "nbgrader", "--output", folder / "01.ipynb")
-
-
-def pack_homework(folder: Path) -> None:
-    with chdir(folder):
-        hand_in("week", student="ada", exercises=["01"])
-
-
-def write_story(folder: Path) -> None:
-    Story("A story", short_run(), [Step(0, "It starts.")]).to_html(folder / "story.html")
-
-
-REPLACE_FILES: dict[str, Writer] = {
-    "recording": lambda folder: short_run().recording.save(folder / "run.parquet"),
-    "to_csv": lambda folder: short_run().recording.to_csv(folder / "csv"),
-    "save_tables": lambda folder: short_run().recording.save_tables(folder / "tables"),
-    "to_edn": lambda folder: short_run().recording.to_edn(folder / "run.edn"),
-    "scenario": lambda folder: short_run().scenario.save(folder / "run.json"),
-    "page": lambda folder: to_html(short_run(), folder / "run.html"),
-    "story": write_story,
-    "answers": lambda folder: answer(folder, "ada"),
-    "hand-in": pack_homework,
-    "campaign": save_campaign_part,
-    "grades": lambda folder: command(*GRADE, "--output", folder),
-}
-ADD_FILES: dict[str, Writer] = {
-    "assignment": write_assignment,
-    "handout": lambda folder: command("handout", "course.toml", "--output", folder / "handout"),
-    "live cluster": create_live_cluster,
-}
 MARKS = {"live cluster": needs_posix("real servers")}
 
 TESTED_HERE = {
@@ -93,6 +23,7 @@ TESTED_HERE = {
     "raftcore/cli/copy_labs.py",
     "raftcore/course/classroom/student/earlier_zip.py",  # in test_hand_in_folders.py
     "raftcore/course/classroom/student/hand_in.py",
+    "raftcore/course/classroom/student/saved_run.py",  # in test_held_files.py
     "raftcore/course/classroom/teacher/handout.py",
     "raftcore/course/classroom/teacher/results.py",
     "raftcore/course/predictions/saved_answers.py",
@@ -129,6 +60,7 @@ class FailingDisk:
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.steps = 0
         self.failing_step = 0
+        monkeypatch.setattr("raftcore._support.held_files.HELD_S", 0)  # the file stays open
         real_open = io.open
         real_replace = os.replace
 
@@ -157,23 +89,21 @@ class FailingDisk:
         return self.steps == self.failing_step
 
 
-def contents(folder: Path) -> dict[Path, bytes | None]:
-    return {path: path.read_bytes() if path.is_file() else None for path in folder.rglob("*")}
-
-
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.chdir(tmp_path)
-    write_files(tmp_path, {"course.toml": COURSE, "submitted/ada/note.txt": ""})
-    folder = tmp_path / "Jürgen"
-    folder.mkdir(mode=0o700)
-    return folder
+    return work_folder(tmp_path)
 
 
 def test_every_module_that_writes_or_deletes_files_is_listed():
     calls = {"write_text", "write_bytes", "unlink", "rmtree", "copyfile", "ZipFile"}
     calls |= {"save_atomically", "save_together"}
-    found = files_with(lambda node: called_name(node) in calls, "raftcore", "widgets")
+
+    def writes(node):
+        is_repeated = called_name(node) == "patiently"
+        return is_repeated or called_name(node) in calls
+
+    found = files_with(writes, "raftcore", "widgets")
     assert found == TESTED_HERE | ONLY_OWN_FILES
 
 

@@ -10,6 +10,7 @@ from msgspec import Struct
 
 from raftcore._support.backup_names import is_backup
 from raftcore._support.lab_files import LABS
+from raftcore._support.portable_paths import in_order
 from raftcore._support.printable import printable
 
 STARTERS = LABS / "project"
@@ -74,7 +75,7 @@ def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
     root = Path(commonpath([file.parent for file in files])) if files else Path()
     own_line_counts = {
         file.relative_to(root): len(_lines(file) - _lines(STARTERS / f"raft{file.suffix}"))
-        for file in sorted(files)
+        for file in in_order(files)
         if is_raft(file)
     }
     if not own_line_counts:
@@ -92,14 +93,19 @@ def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
     )
     sources = read_sources(root / main)
     ignored_files = [
-        printable(name)
+        printable(name.as_posix())
         for name, line_count in own_line_counts.items()
         if line_count and name not in [main.parent / file for file in sources]
     ]
     lines = set[bytes]().union(*map(_lines_of_text, sources.values()))
     own_lines = lines - _lines(STARTERS / f"raft{main.suffix}") - _lines(GO_PROTOCOL)
     return SubmittedRaft(
-        root / main, main.name, sources, printable(main), tuple(ignored_files), len(own_lines)
+        root / main,
+        main.name,
+        sources,
+        printable(main.as_posix()),
+        tuple(ignored_files),
+        len(own_lines),
     )
 
 
@@ -177,7 +183,7 @@ def _imported_files(importer: Path, root: Path) -> Iterator[Path]:
 
 def _go_files(main: Path) -> dict[str, bytes]:
     """The file and the others of its package, with the starter's protocol.go if that is missing."""
-    files = filter(_is_source, sorted(main.parent.glob("[!.]*.go")))
+    files = filter(_is_source, in_order(main.parent.glob("[!.]*.go")))
     texts_by_name = {file.name: _read(file) for file in (main, *files)}
     helper_names = (
         name

@@ -20,6 +20,7 @@ from raftcore.course.project.python_loader import STEP_S, load_node
 from raftcore.errors import ConfigError, RuleError
 from raftcore.nodes import Node, Program
 from raftcore.nodes.go_program import GO_SETTINGS
+from raftcore.nodes.program import why_no_programs
 from raftcore.user_code.common.node_plugin import NodeType
 from raftcore.user_code.common.timeout import limited
 
@@ -110,6 +111,8 @@ def _load_again(main: str, sources: dict[str, bytes]) -> type[Node]:
 
 
 def _build_go(main: str, sources: dict[str, bytes]) -> Program:
+    if problem := why_no_programs():
+        raise RuleError(f"{main} can't be started. {problem}")
     if not (go := shutil.which("go")):
         raise RuleError(f"{main} needs Go 1.19 or newer, and the command `go` was not found")
     executable = Path(tempfile.mkdtemp(prefix="raft-lab-"), "raft")

@@ -3,10 +3,10 @@
 from collections.abc import Collection
 from contextlib import closing, suppress
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from msgspec.structs import replace
 
+from raftcore._support.portable_paths import scratch_folder
 from raftcore.cluster.api.viewers import viewer
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.grade import OTHER_CALL, grade_solution, no_points
@@ -62,7 +62,7 @@ def grade_exercise(
         return Outcome(no_points(exercise, "The code is nested too deeply."))
     except RuleError as error:
         raise GraderError(str(error)) from None
-    sandboxes = SandboxGroup(sandbox.limits.processor_s)
+    sandboxes = SandboxGroup(sandbox)
     with closing(Connection(sandbox, sandboxes)) as connection:
         try:
             solution = SandboxedSolution(exercise, cells, definition.statement, connection)
@@ -105,10 +105,10 @@ def _with_replay(outcome: Outcome, report: Report, connection: Connection) -> Ou
     There is none if no run has that mistake, if the sandbox has stopped answering, or if the
     widgets are not installed.
     """
-    with TemporaryDirectory() as folder, suppress(ControlError, RuleError):
+    with scratch_folder("raft-replay-") as folder, suppress(ControlError, RuleError):
         if report.counterexample is None or OTHER_CALL in (note := report.notice()):
             return outcome
-        page = Path(folder, "replay.html")
+        page = folder / "replay.html"
         # `report.to_html` would print the note among the teacher's lines.
         viewer("html")(report.counterexample.cluster(), page)
         if not connection.broken:

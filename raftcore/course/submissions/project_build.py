@@ -13,9 +13,12 @@ from raftcore.course.project.project_files import STARTERS, SubmittedRaft
 from raftcore.course.project.python_loader import NODE_MODULES
 from raftcore.course.project.student_file import go_error
 from raftcore.course.submissions.outcome import GraderError
-from raftcore.course.submissions.sandbox import LAB, Sandbox
+from raftcore.course.submissions.sandbox import LAB, Command, Sandbox
 from raftcore.course.submissions.sandbox_process import OUT_OF_TIME, WAS_KILLED
 from raftcore.nodes.go_program import GO_SETTINGS
+from raftcore.nodes.program import why_no_programs
+
+RUNNER = "raftcore.course.submissions.project_runner"
 
 BUILD_S = 300
 BUILD_DISK_BYTES = 256 << 20
@@ -37,7 +40,7 @@ The script's arguments are the compiled standard library and the folder with the
 """
 
 
-def server_command(raft: SubmittedRaft, folder: Path, sandbox: Sandbox) -> list[str]:
+def server_command(raft: SubmittedRaft, folder: Path, sandbox: Sandbox) -> Command:
     """Build a submission, and return the command that starts one server.
 
     Raises RuleError if the submission does not compile, and GraderError.
@@ -48,10 +51,10 @@ def server_command(raft: SubmittedRaft, folder: Path, sandbox: Sandbox) -> list[
     if raft.main.endswith(".py"):
         interface = _copy_interface(folder / "raftcore")
         _make_readable(folder)
-        start_code = "from raftcore.course.submissions.project_runner import main; main()"
-        return sandbox.interpreter(
-            ["-c", start_code, source_folder / raft.main, "--greet"], [source_folder], [interface]
-        )
+        arguments = source_folder / raft.main, "--greet"
+        return sandbox.python(RUNNER, arguments, [source_folder], [interface])
+    if problem := why_no_programs():
+        raise GraderError(problem)
     program = folder / "raft"
     compiler_error = _build_go(source_folder, program, sandbox)
     if compiler_error:
@@ -64,8 +67,9 @@ def server_command(raft: SubmittedRaft, folder: Path, sandbox: Sandbox) -> list[
         raise go_error(raft.main, compiler_error)
     # The shell does what project_runner.py does for Python. It writes an empty line to show that
     # the sandbox works, waits for a line in return, and writes `{}` (an empty `Loaded` message).
-    # Then it becomes the program.
-    words = ["sh", "-c", 'echo; read _ && echo {} && exec "$0"', str(program)]
+    # Then it becomes the program, whose limit ends a loop even if the grader is gone.
+    limit = f"ulimit -t {sandbox.limits.processor_s + 1}"
+    words = ["sh", "-c", f'{limit}; echo; read _ && echo {{}} && exec "$0"', str(program)]
     return sandbox.command(words, [program], {"GOMAXPROCS": "1"})
 
 
@@ -107,7 +111,8 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
         )
         try:
             build = subprocess.run(  # noqa: S603  in the sandbox
-                command,
+                command.words,
+                env=os.environ | command.environment,
                 input=b"",
                 stdout=output,
                 stderr=subprocess.PIPE,

@@ -3,12 +3,12 @@
 The cluster, the checks and the points are in this process. Only the servers run submitted code.
 """
 
-import tempfile
 from contextlib import closing
 from pathlib import Path
 
 from msgspec.structs import replace
 
+from raftcore._support.portable_paths import scratch_folder
 from raftcore._support.printable import printable
 from raftcore.course.grading.report import Report
 from raftcore.course.project import grade_part, no_points
@@ -53,9 +53,8 @@ def grade_project_part(
     if not raft:
         return Outcome(no_points(part, NO_RAFT, points))
     sandbox = sandbox.with_limits(processor_s=SERVER_S)
-    sandboxes = SandboxGroup(SERVER_S)
-    with tempfile.TemporaryDirectory(prefix="raft-lab-") as name:
-        folder = Path(name).resolve()
+    sandboxes = SandboxGroup(sandbox)
+    with scratch_folder("raft-lab-") as folder:
         try:
             command = server_command(raft, folder, sandbox)
             program = SubmittedProgram(command, printable(raft.main), sandboxes)

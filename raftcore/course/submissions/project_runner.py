@@ -6,11 +6,11 @@ line and waits for one. Only then does it run the file and write `Loaded`.
 """
 
 import os
-import signal
 import sys
 from pathlib import Path
+from threading import RLock, Thread, main_thread
+from time import process_time, sleep
 from traceback import walk_stack
-from types import FrameType
 from typing import Annotated, BinaryIO, NoReturn
 
 import msgspec
@@ -24,6 +24,9 @@ from raftcore.nodes.wire import input_from_json, to_json
 from raftcore.user_code.common.errors import error_at, raised_error, rule_wrapper, running_place
 
 MAX_SENTENCE = 2_000
+
+TICK_S = 0.1
+"""The interval at which a thread looks whether the node has used up the time for its step."""
 
 
 class Loaded(msgspec.Struct, frozen=True):
@@ -55,6 +58,8 @@ class Runner:
         self.title = file.name
         self._inputs = inputs
         self._answers = answers
+        self._answer_lock = RLock()
+        self._step_began_s = 0.0
 
     @rule_wrapper
     def run(self, should_greet: bool) -> None:
@@ -64,11 +69,11 @@ class Runner:
             self._answers.flush()
             if not self._inputs.readline():
                 return
-        signal.signal(signal.SIGPROF, self._stop_loop)
-        signal.setitimer(signal.ITIMER_PROF, STEP_S)
+        self._step_began_s = process_time()
+        Thread(target=self._stop_endless_step, daemon=True).start()
         folder = self.file.parent
         sources = {
-            str(file.relative_to(folder)): file.read_bytes()
+            file.relative_to(folder).as_posix(): file.read_bytes()
             for file in folder.rglob("*.py")
             if file.is_file()
         }
@@ -78,17 +83,21 @@ class Runner:
             self._answer(Loaded(self.title, bool(node_class.has_pre_vote)))
         node = None
         for line in self._inputs:
-            signal.setitimer(signal.ITIMER_PROF, STEP_S)
+            self._step_began_s = process_time()
             if node is None:
                 node = new_node(node_class)
             self._answer(checked_output(node_class, step_node(node, input_from_json(line))))
 
     def _answer(self, value: object) -> None:
-        self._answers.write(to_json(value) + b"\n")
-        self._answers.flush()
+        with self._answer_lock:
+            self._answers.write(to_json(value) + b"\n")
+            self._answers.flush()
 
-    def _stop_loop(self, _signal: int, innermost: FrameType | None) -> None:
-        """Handle the timer's signal: the node has used STEP_S of processor time in one step."""
+    def _stop_endless_step(self) -> None:
+        """Fail as soon as the node has used STEP_S of processor time in one step."""
+        while process_time() - self._step_began_s < STEP_S:
+            sleep(TICK_S)
+        innermost = sys._current_frames()[main_thread().ident or 0]  # noqa: SLF001  documented
         place = running_place((frame for frame, _ in walk_stack(innermost)), None)
         self.fail(
             error_at(f"{self.title} has not returned for {STEP_S:g} s", place), is_endless=True
@@ -97,8 +106,9 @@ class Runner:
     def fail(self, error: RuleError, is_endless: bool = False) -> NoReturn:
         """Answer with the error, and end."""
         sentence = str(error).encode(errors="replace").decode()
-        self._answer(Mistake(sentence[:MAX_SENTENCE], is_endless, error.finding))
-        os._exit(1)
+        with self._answer_lock:  # so that the other thread adds no answer
+            self._answer(Mistake(sentence[:MAX_SENTENCE], is_endless, error.finding))
+            os._exit(1)
 
 
 def main() -> NoReturn:

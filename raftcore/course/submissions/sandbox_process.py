@@ -5,15 +5,15 @@ what else the machine does, so running out of them does not count against it.
 """
 
 import os
+from contextlib import suppress
+from math import inf
 from pathlib import Path
 
 from raftcore._support.stopwatch import Stopwatch
+from raftcore.course.submissions.sandbox import WHOLE_S, Command, Sandbox
 from raftcore.errors import RuleError
 from raftcore.nodes.errors import timeout_error
 from raftcore.nodes.program import ProgramProcess
-
-WHOLE_S = 600.0
-"""The limit on real time for one exercise or one part of the project, including its replay."""
 
 WAITING = 3.0
 """The real time that one answer may take, as a multiple of the sandbox's processor time limit."""
@@ -45,8 +45,9 @@ class SandboxGroup:
     on the submission, so the caller must check `failure` afterwards.
     """
 
-    def __init__(self, processor_s: int) -> None:
-        self.processor_s = processor_s
+    def __init__(self, sandbox: Sandbox) -> None:
+        self.processor_s = sandbox.limits.processor_s
+        self.is_isolated = bool(sandbox.bwrap)
         self.failure = ""
         self._watch = Stopwatch()
 
@@ -61,11 +62,18 @@ class SandboxGroup:
 class SandboxProcess(ProgramProcess):
     """A process in a sandbox. Creating one raises RuleError unless its first line is empty."""
 
-    def __init__(self, command: list[str], title: str, sandboxes: SandboxGroup) -> None:
+    def __init__(self, command: Command, title: str, sandboxes: SandboxGroup) -> None:
         sandboxes.check()
         self._sandboxes = sandboxes
+        self._has_used_up_time = False
+        self._waited_s = 0.0
+        """The real time that its earlier answers have taken."""
+        self._measure_at_s = inf if sandboxes.is_isolated else sandboxes.processor_s
+        """When it may have used up its processor time, in such real time. Isolation has a limit."""
+        timeout_s = WAITING * sandboxes.processor_s
+        environment = os.environ | command.environment
         try:
-            super().__init__(command, Path.cwd(), title, WAITING * sandboxes.processor_s)
+            super().__init__(command.words, Path.cwd(), title, timeout_s, environment=environment)
             greeting = super().exchange(b"")
             if greeting != b"\n":
                 sandboxes.failure = f"the sandbox began with {greeting[:100]!r}"
@@ -76,14 +84,17 @@ class SandboxProcess(ProgramProcess):
     def exchange(self, line: bytes) -> bytes:
         self._sandboxes.check()
         before_s = _ended_children_s()
+        watch = Stopwatch()
         try:
             return super().exchange(line)
         except RuleError as error:
+            self._sandboxes.check()  # after WHOLE_S, the process ends by itself
             limit_s = self._sandboxes.processor_s
             used_s = _ended_children_s() - before_s
             # The exit code misses Go, which ignores SIGXCPU. So also look at the time that was
             # used.
-            if self._process.returncode in OVER_LIMIT or used_s > 0.9 * limit_s:
+            was_stopped = self._process.returncode in OVER_LIMIT or used_s > 0.9 * limit_s
+            if was_stopped or self._has_used_up_time:
                 raise timeout_error(
                     f"{self.title} has used up its {limit_s} s of processor time",
                     self.title,
@@ -98,12 +109,36 @@ class SandboxProcess(ProgramProcess):
             elif self._process.returncode in KILLED:
                 self._sandboxes.failure = WAS_KILLED
             raise
+        finally:
+            self._waited_s += watch.seconds
+
+    def _remaining_s(self, waited_s: float) -> float:
+        """Without isolation, also stop waiting when the process has used up its processor time."""
+        total_s = self._waited_s + waited_s
+        if total_s >= self._measure_at_s:
+            unused_s = self._sandboxes.processor_s - _processor_s(self._process.pid)
+            if unused_s <= 0:
+                self._has_used_up_time = True
+                return 0
+            self._measure_at_s = total_s + max(unused_s, 0.1)
+        return min(super()._remaining_s(waited_s), self._measure_at_s - total_s)
+
+
+def _processor_s(pid: int) -> float:
+    """The processor time of a running process and its descendants; 0 if it has ended."""
+    import psutil  # noqa: PLC0415  only a very slow submission needs it
+
+    with suppress(psutil.NoSuchProcess):
+        process = psutil.Process(pid)  # on Windows, only the launcher of a virtual environment
+        times = [member.cpu_times() for member in (process, *process.children(recursive=True))]
+        return float(sum(time.user + time.system for time in times))
+    return 0
 
 
 def _is_asleep(pid: int | str) -> bool:
     """Whether no thread of this process or its descendants wants a processor or waits for a disk.
 
-    False where that is unknown, as on macOS.
+    False where that is unknown, as on macOS and Windows.
     """
     try:
         return all(

@@ -13,6 +13,7 @@ from importlib.machinery import ModuleSpec
 from pathlib import Path
 from types import ModuleType
 
+from raftcore._support.portable_paths import in_order
 from raftcore.course.submissions.source_text import SourceCell
 
 
@@ -110,4 +111,4 @@ def _import_roots(files: Iterable[Path], importer: Path) -> Iterator[Path]:
     root = Path(os.path.commonpath(folders))
     yield importer.parent
     all_folders = folders.union(*(folder.parents for folder in folders))
-    yield from sorted(folder for folder in all_folders if folder.is_relative_to(root))
+    yield from in_order(folder for folder in all_folders if folder.is_relative_to(root))

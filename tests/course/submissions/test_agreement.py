@@ -187,7 +187,7 @@ sys.exit(main(sys.argv[2:]))
 
 @pytest.mark.parametrize(
     "system, options, step",
-    [("Darwin", [], "limactl"), ("Windows", [], "wsl"), ("Windows", ["--no-isolation"], "wsl")],
+    [("Darwin", [], "limactl"), ("Windows", [], "wsl")],
 )
 def test_a_teacher_without_linux_is_told_what_to_do(command, system, options, step):
     words = [sys.executable, "-c", ELSEWHERE, system, *command, *options]

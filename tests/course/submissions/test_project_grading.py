@@ -51,7 +51,8 @@ def cluster_of(folder: Path, texts: dict[str, str]) -> Cluster:
     raft = find_raft(submitted(folder, texts))
     assert raft
     command = server_command(raft, folder / "built", real_sandbox())
-    return Cluster(3, node=SubmittedProgram(command, raft.main, sandbox_process.SandboxGroup(120)))
+    sandboxes = sandbox_process.SandboxGroup(real_sandbox())
+    return Cluster(3, node=SubmittedProgram(command, raft.main, sandboxes))
 
 
 def test_the_teacher_is_told_which_scenarios_were_not_reached(tmp_path, monkeypatch):
@@ -121,8 +122,7 @@ def test_servers_share_no_file_and_a_crash_loses_all_and_prints_do_no_harm(tmp_p
 
 
 def test_an_endless_loop_is_reported_with_its_line(tmp_path):
-    hurry = "import signal; signal.setitimer(signal.ITIMER_PROF, 0.01)"
-    text = with_timer(f"{hurry}\n        while True: pass")
+    text = with_timer("while True: pass")
     line = text.splitlines().index("        while True: pass") + 1
     with (
         cluster_of(tmp_path, {"raft.py": text}) as cluster,

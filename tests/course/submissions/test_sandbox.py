@@ -23,7 +23,7 @@ LIBC = "import ctypes; libc = ctypes.CDLL(None)\n"
 def run(code: str, *readable: Path, **limits: int) -> subprocess.CompletedProcess[str]:
     sandbox = real_sandbox().with_limits(**limits)
     command = sandbox.interpreter(["-c", f"import os\n{code}"], readable)
-    return subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    return subprocess.run(command.words, capture_output=True, text=True, timeout=120, check=False)
 
 
 def test_it_sees_no_file_of_the_teacher_the_lab_or_a_classmate(tmp_path):
@@ -86,7 +86,7 @@ assert libc.syscall({control}, 1, None) > 0  # joins a new, empty keyring
 key = libc.syscall({add}, b"user", b"decoy", b"x", 1, -3)
 subprocess.run(sys.argv[1:], input=b"%d" % key)
 """
-    command = [sys.executable, "-c", teacher, *real_sandbox().interpreter(["-c", attack])]
+    command = [sys.executable, "-c", teacher, *real_sandbox().interpreter(["-c", attack]).words]
     assert subprocess.check_output(command, text=True).split() == ["-1"] * 4
 
 
@@ -145,7 +145,7 @@ print(os.getsid(0))
 def test_its_processes_end_when_it_is_killed():
     code = "import os, time; os.fork() or (os.setsid(), print(flush=True)); time.sleep(60)"
     command = real_sandbox().interpreter(["-c", code])
-    with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+    with subprocess.Popen(command.words, stdout=subprocess.PIPE) as process:
         assert process.stdout
         process.stdout.readline()
         assert len(psutil.Process(process.pid).children(recursive=True)) == 3
@@ -161,12 +161,11 @@ def test_processor_time_is_limited_even_if_the_signal_is_ignored():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("is_isolated", [True, False])
-def test_the_exit_code_tells_the_limit_of_processor_time_from_a_kill(is_isolated):
-    sandbox = real_sandbox() if is_isolated else Sandbox(None)
+def test_the_exit_code_tells_the_limit_of_processor_time_from_a_kill():
+    sandbox = real_sandbox()
     code = "import time\nwhile time.process_time() < 5: pass"
     command = sandbox.with_limits(processor_s=1).interpreter(["-c", code])
-    assert subprocess.run(command, timeout=120, check=False).returncode in OVER_LIMIT
+    assert subprocess.run(command.words, timeout=120, check=False).returncode in OVER_LIMIT
 
 
 def test_memory_is_limited_and_the_limit_stays():
@@ -196,7 +195,7 @@ def test_it_is_not_root_and_still_reads_its_files_in_a_private_folder(tmp_path):
     file.chmod(0o644)
     code = f"print(open({str(file)!r}).read(), flush=True); input()"
     command = real_sandbox().interpreter(["-c", code], [file])
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+    with subprocess.Popen(command.words, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdout
         assert process.stdout.readline() == b"mine\n"
         sandbox = psutil.Process(process.pid)

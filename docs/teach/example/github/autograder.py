@@ -19,7 +19,7 @@ PYTHON = [sys.executable, "-P"]
 """Without -P, Python would import the student's modules in place of the grader's."""
 
 subprocess.run(
-    [*PYTHON, "-m", "pip", "install", "--quiet", "msgspec", "cloudpickle"],
+    [*PYTHON, "-m", "pip", "install", "--quiet", "msgspec", "cloudpickle", "psutil"],
     check=True,
 )
 commit_time = subprocess.run(

@@ -27,7 +27,7 @@ async def install():
 
 asyncio.run(install())
 END
-python/bin/python -m pip install --quiet msgspec cloudpickle
+python/bin/python -m pip install --quiet msgspec cloudpickle psutil
 
 # Each submission gets a new container, so the project's seed must be part of the image.
 if [ -e source/project-seed.txt ]; then

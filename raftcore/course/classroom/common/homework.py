@@ -10,6 +10,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from raftcore._support.portable_paths import portable_name
 from raftcore._support.reprs import short_repr
 from raftcore.course.challenges import verify
 from raftcore.course.challenges.challenge import MAX_POINTS
@@ -112,7 +113,7 @@ def _answer_outcome(prediction: Prediction, saved_answer: SavedAnswer, file: Pat
 
 def run_file(challenge: str) -> str:
     """The name under which a homework challenge saves its run."""
-    return f"{slug(challenge)}.parquet"
+    return portable_name(f"{slug(challenge)}.parquet")
 
 
 def slug(title: str) -> str:

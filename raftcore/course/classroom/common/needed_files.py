@@ -9,6 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
+from raftcore._support.portable_paths import in_order
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.project.project_files import decode_source, is_raft
 from raftcore.course.submissions.definitions import NotFound, find_definition
@@ -70,7 +71,7 @@ def _related_files(exercise: Exercise, texts: dict[Path, str]) -> list[Path]:
         )
         words = set(re.findall(r"\w+", " ".join(lines)))
         files += [file for file in texts if _module_name(file) in words and file not in files]
-    return sorted(files)
+    return in_order(files)
 
 
 def _one_line(parentheses: re.Match[str]) -> str:

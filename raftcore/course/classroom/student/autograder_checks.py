@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from raftcore._support.console import call_unattended
+from raftcore._support.portable_paths import in_order
 from raftcore.arguments.public import public_function
 from raftcore.course import grading, project
 from raftcore.course.classroom.common.work_files import PROJECT_FILE
@@ -75,7 +76,7 @@ def _code_files(folder: Path) -> list[Path]:
     """The notebooks and Python files, except hidden ones such as Jupyter's checkpoints."""
     return [
         file
-        for file in sorted(folder.rglob("*"))
+        for file in in_order(folder.rglob("*"))
         if file.suffix in (".ipynb", ".py")
         and not any(part.startswith(".") for part in file.relative_to(folder).parts)
     ]

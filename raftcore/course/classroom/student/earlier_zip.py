@@ -10,6 +10,7 @@ from pathlib import Path
 from zipfile import BadZipFile, ZipFile
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.portable_paths import portable_name
 from raftcore._support.printable import printable
 from raftcore.course.classroom.common.archives import has_member
 from raftcore.course.classroom.common.work_files import RECEIPT
@@ -27,7 +28,7 @@ def check_nothing_is_better(path: Path, student: str, states: dict[str, str]) ->
     for file in sorted(path.parent.glob(f"{path.stem}*.zip")):
         heading, *lines = _members(file).get(RECEIPT, b"").decode(errors="replace").split("\n")
         name, _, author = heading.partition(": the work of ")
-        is_own = name == path.stem and is_same_id(author, printable(student))
+        is_own = portable_name(name) == path.stem and is_same_id(author, printable(student))
         if is_own and (better_titles := _better_tasks(lines, states)):
             raise ControlError(
                 f"nothing was packed: {file.name} has better work than this folder for "

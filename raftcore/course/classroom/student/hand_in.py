@@ -8,9 +8,9 @@ import os
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.portable_paths import in_order, portable_name, scratch_folder
 from raftcore._support.printable import printable
 from raftcore._support.reprs import short_repr
 from raftcore.arguments.public import public_function
@@ -65,8 +65,9 @@ def hand_in(
     )
     check_assignment(assignment)
     folder = Path.cwd()
-    with TemporaryDirectory(prefix="raft-hand-in-") as scratch:
-        survey = Survey(folder, sorted(_own_files(folder)), str(student), Path(scratch))
+    path = folder / portable_name(f"{name}.zip")
+    with scratch_folder("raft-hand-in-") as scratch:
+        survey = Survey(folder, in_order(_own_files(folder)), str(student), scratch)
         states = dict(survey.states(assignment))
     contents = dict(sorted(survey.contents.items()))
     lines = [
@@ -76,16 +77,15 @@ def hand_in(
         *(f"- {title}: {state}" for title, state in states.items()),
         *(f"- {problem}" for problem in survey.problems),
         "",
-        f"{name}.zip contains:",
+        f"{path.name} contains:",
         *(f"  {file_name}" for file_name in (*contents, RECEIPT)),
     ]
     receipt = "".join(f"{printable(line)}\n" for line in lines)
     archive = zip_bytes([*contents.items(), (RECEIPT, receipt.encode())])
-    path = folder / f"{name}.zip"
     check_nothing_is_better(path, str(student), states)
     note = back_up(path, contents)
     save_atomically(path, lambda file: file.write_bytes(archive))
-    advice = f"Hand in {name}.zip. After any change, run this cell again."
+    advice = f"Hand in {path.name}. After any change, run this cell again."
     sys.stdout.write(f"{receipt}\n{note}{advice}\n")
 
 

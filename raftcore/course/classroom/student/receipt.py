@@ -7,7 +7,6 @@ A state that has points or lines begins with them, as in "solved, 8 of 10", for 
 import json
 import shutil
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from functools import cached_property, partial
 from pathlib import Path
 
@@ -22,7 +21,7 @@ from raftcore.course.classroom.common.needed_files import (
     packed_contents,
     possible_rafts,
 )
-from raftcore.course.classroom.student.trial_grading import TrialGrade, trial_grade
+from raftcore.course.classroom.student.trial_grading import TrialGrade, trial_grades
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import no_points
@@ -33,8 +32,8 @@ from raftcore.course.student_seed import is_same_id
 from raftcore.course.submissions.exercise_grading import MAX_BYTES
 from raftcore.course.submissions.last_graded import last_graded
 from raftcore.errors import ControlError, FileError, RuleError
+from raftcore.nodes.program import why_no_programs
 from raftcore.vocabulary.wording import counted
-from raftcore.workers import count_cores
 
 REDO = "If your id is right now, run this task's cell again, and do it once more."
 
@@ -170,17 +169,14 @@ class Survey:
         for choice in choices:
             self._pack(*choice.own_files)
         copies = self._copy_code({module for choice in choices for module in choice.modules})
-        is_too_large = sum(file.stat().st_size for file in copies) > MAX_BYTES
-
-        def grade(exercise: Exercise, choice: ExerciseFiles) -> TrialGrade:
-            if is_too_large:
-                return TrialGrade(None, f"Your code is larger than {MAX_BYTES // 10**6} MB.")
-            if choice.problem:
-                return TrialGrade(None, choice.problem)
-            return trial_grade(exercise, copies)
-
-        with ThreadPoolExecutor(count_cores(None)) as threads:
-            grades = list(threads.map(grade, exercises, choices))
+        problems = [choice.problem for choice in choices]
+        if sum(file.stat().st_size for file in copies) > MAX_BYTES:
+            problems = [f"Your code is larger than {MAX_BYTES // 10**6} MB."] * len(choices)
+        gradable_exercises = [
+            exercise for exercise, problem in zip(exercises, problems, strict=True) if not problem
+        ]
+        trials = iter(trial_grades(gradable_exercises, copies))
+        grades = [TrialGrade(None, problem) if problem else next(trials) for problem in problems]
         for exercise, choice, trial in zip(exercises, choices, grades, strict=True):
             self._check_is_saved(exercise, trial)
             if trial.imported_files is None:  # the grader needs them to find the same problem
@@ -241,6 +237,8 @@ class Survey:
         rivals = "".join(f", and not in {name}" for name in raft.ignored)
         lines = counted(raft.own_line_count, "line")
         state = f"found, {lines} of your own in {self._name(main)}{rivals}."
+        if main.suffix == ".go" and (problem := why_no_programs()):
+            return f"{state} It was NOT BUILT. {problem}"
         if main.suffix == ".go" and not shutil.which("go"):
             return f"{state} It was NOT BUILT, since this computer has no Go."
         try:

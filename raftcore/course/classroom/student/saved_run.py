@@ -14,6 +14,7 @@ from threading import RLock
 from msgspec import Struct
 
 from raftcore._support.file_lock import locked
+from raftcore._support.held_files import patiently
 from raftcore.cluster.api.cluster import Cluster
 from raftcore.cluster.api.handle import new_handle, simulation_of
 from raftcore.cluster.engine.simulation import Simulation
@@ -191,7 +192,7 @@ class SavedRun:
             return
         paths = (self.file.with_stem(f"{self.file.stem}{KEPT}{number}") for number in count(1))
         kept_path = next(path for path in paths if not path.exists())
-        self.file.rename(kept_path)
+        patiently(self.file.rename, kept_path)
         self.kept_name = kept_path.name
 
 

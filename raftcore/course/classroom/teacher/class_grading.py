@@ -7,11 +7,10 @@ submission behaves. An exception or a dead worker is a failure of the grader: th
 
 import shutil
 from collections.abc import Generator, Iterable, Sequence
-from concurrent.futures import Future, as_completed
+from concurrent.futures import Future
 from functools import cache
 from hashlib import file_digest, sha256
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TypeAlias
 
 import msgspec
@@ -19,12 +18,14 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.portable_paths import scratch_folder
 from raftcore.course.classroom.common.tasks import PartTask, Settings, Task
 from raftcore.course.classroom.teacher.course_file import load_modules
 from raftcore.course.classroom.teacher.uploads import Files
 from raftcore.course.submissions.outcome import GraderError, Outcome, short_message
 from raftcore.errors import UNREADABLE
 from raftcore.workers import LocalProcesses
+from raftcore.workers.waiting import first_done
 
 LAB = Path(__file__).parents[4]
 """The folder that contains `raftcore` and `widgets`. In a source tree, it also contains `labs`."""
@@ -87,7 +88,7 @@ class Grader:
 
     def grade(self, jobs: Iterable[GradingJob]) -> Generator[tuple[GradingJob, Mark]]:
         """Yield the mark for each job as soon as it is ready."""
-        with TemporaryDirectory(prefix="raft-grading-") as scratch:
+        with scratch_folder("raft-grading-") as scratch:
             workers = LocalProcesses(self._cores)
             jobs_by_future: dict[Future[Outcome], GradingJob] = {}
             try:
@@ -106,8 +107,9 @@ class Grader:
                             _grade_and_cache, job, self._settings_for(job), cache_file, scratch
                         )
                         jobs_by_future[future] = job
-                for future in as_completed(jobs_by_future):
-                    yield jobs_by_future[future], _mark_of(future)
+                while jobs_by_future:
+                    for future in first_done(jobs_by_future):
+                        yield jobs_by_future.pop(future), _mark_of(future)
             finally:
                 workers.shutdown(cancel_futures=True)
 
@@ -160,12 +162,12 @@ def lab_digest() -> str:
 
 
 def _grade_and_cache(
-    job: GradingJob, settings: Settings, cache_file: Path, scratch: str
+    job: GradingJob, settings: Settings, cache_file: Path, scratch: Path
 ) -> Outcome:
     """Grade, and save the outcome at once, so that an interrupt loses no finished work."""
     load_modules(settings.modules)
-    with TemporaryDirectory(dir=scratch) as folder:
-        outcome = job.task.grade(job.student, _copy_files(job.files, Path(folder)), settings)
+    with scratch_folder("job-", scratch) as folder:
+        outcome = job.task.grade(job.student, _copy_files(job.files, folder), settings)
     check_criteria(job.task, outcome)
     outcome = outcome.with_short_messages()
     encoded = msgspec.json.encode(outcome)

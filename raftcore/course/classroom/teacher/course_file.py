@@ -213,8 +213,8 @@ def _check_course(course: Course) -> None:
     for name in names:
         if not FOLDER_NAME.fullmatch(name):
             raise ConfigError(f"{name!r} can't be the name of a folder; {FOLDER_NAME_ADVICE}")
-    names += map(folder_name, sorted(groups) if has_groups else ())
-    if duplicate := first_duplicate(name.casefold() for name in names):
+    names += sorted(groups) if has_groups else ()
+    if duplicate := first_duplicate(folder_name(name).casefold() for name in names):
         raise ConfigError(
             f"{duplicate!r} occurs twice; each student needs a unique id, and each group and "
             "assignment a unique name"

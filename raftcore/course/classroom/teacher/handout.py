@@ -7,6 +7,7 @@ from typing import Any
 
 from raftcore._support.atomic_files import save_together
 from raftcore._support.lab_files import lab_files, rewrite_links
+from raftcore._support.portable_paths import portable_name
 from raftcore.course.classroom.common.assignment import Assignment
 from raftcore.course.classroom.common.needed_files import notebook_name
 from raftcore.course.classroom.teacher.assignment_notebooks import new_cell
@@ -118,7 +119,7 @@ def _handout_files(course: Course, only: str | None) -> Iterator[tuple[str, byte
     modules = [Path(module) for module in course.modules]
     for assignment in assignments:
         for name, contents in _assignment_files(assignment, modules).items():
-            yield f"{assignment.name}/{name}", contents
+            yield f"{portable_name(assignment.name)}/{name}", contents
     text = README.format(title=markdown_text(course.title), how_to_start=how_to_start(archive))
     text += "".join(map(_instructions, assignments))
     yield "README.md", text.encode()
@@ -176,9 +177,10 @@ def _without_dead_links(notebook: bytes, names: Container[str]) -> bytes:
 
 def _instructions(assignment: Assignment) -> str:
     lines = list(_code_instructions(assignment))
+    zip_name = f"{portable_name(assignment.name)}.zip"
     if assignment.questions or assignment.challenges:
         lines.append(f"- Work through `{HOMEWORK}`.")
-    lines.append(f"- Run the cells of `{HOMEWORK}`, and hand in `{assignment.name}.zip`.")
+    lines.append(f"- Run the cells of `{HOMEWORK}`, and hand in `{zip_name}`.")
     return f"\n### {markdown_text(assignment.name)}\n\n" + "".join(f"{line}\n" for line in lines)
 
 
@@ -216,7 +218,7 @@ def homework_cells(assignment: Assignment, imports: Sequence[str]) -> Iterator[d
     # On a hub, students get only the assignment's folder, without the README.
     if code_instructions := list(_code_instructions(assignment)):
         yield new_cell("markdown", "\n".join(["## Code", "", *code_instructions]))
-    yield new_cell("markdown", HAND_IN.format(name=assignment.name))
+    yield new_cell("markdown", HAND_IN.format(name=portable_name(assignment.name)))
     yield new_cell("code", _hand_in_code(assignment))
 
 

@@ -12,28 +12,43 @@ from raftcore.course.classroom.teacher.released_files import released_names, wit
 ROOT = PARENTS["raftcore"]
 PROJECT_SOLUTIONS = ("raftcore/course/tutorial_raft.py", "labs/14_other_rafts.ipynb")
 
-SETUP_FILES = ("pyproject.toml", "constraints.txt", "environment.yml", "Makefile", "LICENSE")
+SETUP_FILES = (
+    "pyproject.toml",
+    "hatch_build.py",
+    "constraints.txt",
+    "environment.yml",
+    "Makefile",
+    "LICENSE",
+)
 WHEEL_METADATA = ("METADATA", "WHEEL", "entry_points.txt", "licenses/LICENSE")
 
 SOURCE_INSTRUCTIONS = r"""On Linux and macOS, run `make lab` in the lab's folder.
-On Windows, run these commands there, and next time only the last one:
+On Windows, run these commands there in PowerShell, and next time only the last one:
 
-    py -m venv .venv
-    .venv\Scripts\python -m pip install --constraint constraints.txt .
-    .venv\Scripts\raft-lab
+    py -m venv $HOME\raft-env
+    & $HOME\raft-env\Scripts\python -m pip install --constraint constraints.txt .
+    & $HOME\raft-env\Scripts\raft-lab
+
+If you have uv, this one command does the same on every system:
+
+    uv tool run --from . --constraints constraints.txt raft-lab
 """
 WHEEL_INSTRUCTIONS = r"""Run these commands in this folder, and next time only the last one.
 On Linux and macOS:
 
-    python3 -m venv .venv
-    .venv/bin/python -m pip install --only-binary :all: {wheel}
-    .venv/bin/raft-lab
+    python3 -m venv ~/raft-env
+    ~/raft-env/bin/python -m pip install --only-binary :all: {wheel}
+    ~/raft-env/bin/raft-lab
 
-On Windows:
+On Windows, in PowerShell:
 
-    py -m venv .venv
-    .venv\Scripts\python -m pip install --only-binary :all: {wheel}
-    .venv\Scripts\raft-lab
+    py -m venv $HOME\raft-env
+    & $HOME\raft-env\Scripts\python -m pip install --only-binary :all: {wheel}
+    & $HOME\raft-env\Scripts\raft-lab
+
+If you have uv, this one command does the same on every system:
+
+    uv tool run --from ./{wheel} raft-lab
 """
 README = f"""# The Raft lab
 

@@ -8,10 +8,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import unquote
 
+from raftcore._support.portable_paths import portable_name
 from raftcore.course.classroom.common.assignment import Assignment, Student
 from raftcore.course.classroom.common.homework import slug
 from raftcore.course.classroom.common.tasks import Task
 from raftcore.course.classroom.teacher.gradebook import NOT_GRADED, Gradebook, number
+from raftcore.course.classroom.teacher.roster_file import folder_name
 from raftcore.course.classroom.teacher.teacher_notes import teacher_notes
 from raftcore.course.submissions.outcome import Outcome
 
@@ -28,7 +30,7 @@ MISTAKES_SHOWN = 15
 
 def replay_name(assignment: Assignment, task: Task) -> str:
     """The name of a task's replay in a student's folder."""
-    return f"{assignment.name}-{slug(task.title)}.html"
+    return portable_name(f"{assignment.name}-{slug(task.title)}.html")
 
 
 def teacher_page(book: Gradebook) -> str:
@@ -60,6 +62,7 @@ def _environment() -> "Environment":
     environment.globals.update(
         FEEDBACK=FEEDBACK,
         NOT_GRADED=NOT_GRADED,
+        folder_name=folder_name,
         number=number,
         out_of=_out_of,
         remarks_on=_remarks_on,

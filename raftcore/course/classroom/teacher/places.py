@@ -6,6 +6,7 @@ from pathlib import Path
 from msgspec import Struct
 
 from raftcore._support.hidden_files import is_hidden
+from raftcore._support.portable_paths import in_order, portable_name
 from raftcore._support.printable import printable
 from raftcore.course.classroom.teacher.course_file import Course
 from raftcore.course.classroom.teacher.uploads import (
@@ -75,12 +76,12 @@ def find_places(submissions: Path, course: Course) -> Places:
 
 def _contents(folder: Path) -> list[Path]:
     """The paths in a folder, without hidden ones and results."""
-    paths = (path for path in sorted(folder.iterdir()) if not is_hidden(Path(path.name)))
+    paths = (path for path in in_order(folder.iterdir()) if not is_hidden(Path(path.name)))
     return [path for path in paths if not (path / CACHE).is_dir()]
 
 
 def _with_name(paths: list[Path], name: str) -> list[Path]:
-    return [path for path in paths if folded(path.name) == folded(name)]
+    return [path for path in paths if folded(path.name) in map(folded, (name, portable_name(name)))]
 
 
 def _subfolders(path: Path, names: list[str]) -> dict[str, Path]:

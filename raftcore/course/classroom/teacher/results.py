@@ -9,6 +9,7 @@ import msgspec
 from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_together
+from raftcore._support.portable_paths import in_order, portable_name
 from raftcore._support.printable import printable
 from raftcore._support.spreadsheet import rows_as_csv
 from raftcore.course.classroom.common.archives import zip_bytes
@@ -147,7 +148,7 @@ def _exchange_feedback(book: Gradebook, assignment: Assignment) -> Iterator[tupl
             if not (submitted / name).is_symlink():
                 yield f"{folder}/{name}", (submitted / name).read_bytes()
         page = _assignment_page(book, assignment, author)
-        for notebook in sorted(submitted.glob("[!.]*.ipynb")):
+        for notebook in in_order(submitted.glob("[!.]*.ipynb")):
             yield f"{folder}/{notebook.stem}.html", page
 
 
@@ -159,21 +160,23 @@ def _assignment_page(book: Gradebook, assignment: Assignment, author: str) -> by
 
 def _student_files(book: Gradebook, student: Student) -> Iterator[tuple[str, bytes]]:
     """A student's page, and the replays and the source code that the teacher's page refers to."""
-    student_folder = f"{FEEDBACK}/{student.id}"
+    student_folder = f"{FEEDBACK}/{folder_name(student.id)}"
     yield f"{student_folder}/index.html", student_page(book, student).encode()
     for assignment, task, mark in book.marks_of(student):
         if not isinstance(mark, Outcome):
             continue
         if mark.replay:
             yield f"{student_folder}/{replay_name(assignment, task)}", mark.replay
+        task_folder = f"{SOURCES}/{portable_name(assignment.name)}/{slug(task.title)}"
         stems = set[str]()
         for number, (name, text) in enumerate(mark.sources.items()):
             # JPlag and MOSS compare one language at a time, and choose files by their extension
             language, suffix = ("go", ".go") if name.endswith(".go") else ("python", ".py")
-            source_folder = f"{SOURCES}/{assignment.name}/{slug(task.title)}/{language}"
+            source_folder = f"{task_folder}/{language}"
             stem = printable(name).replace("/", ".").removesuffix(suffix)[-MAX_STEM:]
-            while stem in stems:  # shortening may have made two names equal
+            stem = portable_name(f"{stem}{suffix}").removesuffix(suffix)
+            while stem.casefold() in stems:  # as after shortening, or on Windows and macOS
                 stem += f"-{number}"
-            stems.add(stem)
+            stems.add(stem.casefold())
             author_folder = folder_name(assignment.author(student))
             yield f"{source_folder}/{author_folder}/{stem}{suffix}", text.encode()

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import TypeAlias
 
+from raftcore._support.portable_paths import portable_name
 from raftcore._support.reprs import short_repr
 from raftcore.arguments.file_sizes import check_file_size
 from raftcore.course.classroom.common.work_files import FOLDER_NAME, FOLDER_NAME_ADVICE
@@ -56,7 +57,7 @@ def folder_name(author: str) -> str:
     >>> folder_name("Team #1"), folder_name("A/B?")
     ('Team #1', 'A_B_')
     """
-    return re.sub(r'[<>:"/\\|?*\x00-\x1f]|^\.|[. ]$', "_", author[:100])
+    return portable_name(re.sub(r"^\.", "_", author[:100]))
 
 
 def read_roster(path: Path) -> list[tuple[str, Row]]:

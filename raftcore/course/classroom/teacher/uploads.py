@@ -19,6 +19,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.hidden_files import is_hidden
+from raftcore._support.portable_paths import in_order
 from raftcore.arguments.file_sizes import SMALL_BYTES
 from raftcore.course.classroom.common.archives import (
     ARCHIVES,
@@ -258,7 +259,7 @@ def _parts_for(
         return [upload]
     own_folder = subfolder_for(assignment.name, upload.path)
     named_folders = {subfolder_for(name, upload.path) for name in course_names}
-    paths = [path for path in sorted(upload.path.iterdir()) if not is_hidden(Path(path.name))]
+    paths = [path for path in in_order(upload.path.iterdir()) if not is_hidden(Path(path.name))]
     exchange_folders = {path for path in paths if (path / TIMESTAMP).is_file()}
     is_divided = bool(own_folder) or not named_folders.isdisjoint(exchange_folders)
     other_work = (named_folders | exchange_folders) - {own_folder, None} if is_divided else set()
@@ -274,7 +275,7 @@ def _parts_for(
 def subfolder_for(name: str, folder: Path) -> Path | None:
     """The subfolder with this name in any case, if there is one."""
     subfolders = (
-        path for path in sorted(folder.iterdir()) if path.is_dir() and not path.is_symlink()
+        path for path in in_order(folder.iterdir()) if path.is_dir() and not path.is_symlink()
     )
     return next((path for path in subfolders if folded(path.name) == folded(name)), None)
 
@@ -338,7 +339,7 @@ class _Collector:
 
         # Files that the teacher has put under the exact id override the platform's download.
         folder = folder_name(author)
-        counted_labels = [folder] if folder in labels else labels
+        counted_labels = [label for label in labels if label in (author, folder)] or labels
         # Moodle repeats a group's submission for each member
         submission, *copies = [read_uploads(senders[label], scratch) for label in counted_labels]
         if not all(_is_same(submission, copy) for copy in copies):
@@ -428,7 +429,7 @@ def _possible_authors(
     name_matches = set[str]()
     for student in students:
         author = assignment.author(student)
-        if sender.label in (student.id, folder_name(author)):
+        if sender.label in (student.id, author, folder_name(author)):
             return [author]
         is_labelled_with_id = folded(sender.label) in map(folded, (student.id, folder_name(author)))
         if is_labelled_with_id or _has_id(sender, student):
@@ -494,7 +495,7 @@ def _uploads_in(folder: Path) -> Iterator[Upload]:
     """The uploads in a folder. A Gradescope submission gives one for each group member."""
     submitters = read_submitters(folder) if (folder / METADATA).is_file() else {}
     outer_folder = only_subfolder(folder)
-    for path in sorted(folder.iterdir()):
+    for path in in_order(folder.iterdir()):
         if EXPORT.fullmatch(path.name) or (path == outer_folder and _is_download(path)):
             yield from _uploads_in(path)
         elif submitters.get(path.name):
@@ -649,7 +650,7 @@ def files_in(folder: Path, skipped: dict[str, str], prefix: str = "") -> Files:
             paths += path.iterdir()
         else:
             files[name] = path
-    return dict(sorted(files.items(), key=lambda entry: entry[1]))
+    return dict(sorted(files.items(), key=lambda entry: entry[1].parts))
 
 
 def _as_utf8(name: str) -> str:

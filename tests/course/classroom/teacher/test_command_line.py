@@ -14,7 +14,6 @@ from zipfile import ZipFile
 import pytest
 from helpers.classes import answer, read_table, solve, write_files
 from helpers.example_class import GRANTS_TWICE, LOST_MAJORITY, RIGHT, download, zipped
-from helpers.needs import needs_posix
 from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
 
@@ -160,7 +159,6 @@ def test_a_submission_changes_neither_its_points_nor_the_columns(tmp_path: Path)
 
 
 @pytest.mark.slow
-@needs_posix("grading code")
 def test_without_bubblewrap_code_is_graded_only_with_a_flag(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 from browser.jupyter_server import FLAGS, WINDOW, find_browser, free_port
-from browser.lab_page import leader
+from browser.lab_page import button, leader
 from browser.notebook_page import CONNECTED, EXECUTE, LIMIT_MS, run_cell
 from helpers.paths import ROOT
 from helpers.waiting import wait_until, wait_until_listening
@@ -76,7 +76,7 @@ def test_the_tour_plays_in_a_browser_and_a_campaign_is_interrupted(tour):
     run_cell(tour, "Lab(")
     old_leader = leader(tour)
     expect(tour.get_by_role("region", name="kvStore")).to_contain_text("myvalue", timeout=LIMIT_MS)
-    tour.locator("[data-control=crash-menu]").click()
+    button(tour, "crash-menu").click()
     tour.locator(".rl-lab").get_by_text("Crash the leader").first.click()
     assert leader(tour, other_than=old_leader)
 

@@ -1,5 +1,6 @@
 """The example course on Windows, from its handout to its grades, which must be those of Linux."""
 
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -78,7 +79,8 @@ def results(folder: Path) -> dict[str, bytes]:
                 files |= {f"{name}/{member}": archive.read(member) for member in archive.namelist()}
         elif not name.startswith(".graded/"):
             files[name] = path.read_bytes()
-    return files
+    # A rule with an endless loop is stopped after some seconds of real time.
+    return {name: re.sub(rb"returned for \d+ s", b"", text) for name, text in files.items()}
 
 
 def test_the_example_course_gets_the_results_of_linux(tmp_path, subtests):

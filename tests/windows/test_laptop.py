@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+from threading import Thread
 
 import pytest
 from browser.jupyter_server import FLAGS, WINDOW, find_browser, free_port
@@ -41,24 +42,27 @@ def tour():
     port = free_port()
     *_, start = wine.readme_commands()
     options = "--no-browser", f"--port={port}", "--expose-app-in-browser"
-    log = wine.FOLDER / "jupyter.log"
-    with log.open("wb") as output:
-        server = subprocess.Popen(
-            wine.command(*start, *options),
-            cwd=wine.SOURCE,
-            env=wine.ENVIRONMENT,
-            stdin=subprocess.DEVNULL,
-            stdout=output,
-            stderr=output,
-        )
+    server = subprocess.Popen(
+        wine.command(*start, *options),
+        cwd=wine.SOURCE,
+        env=wine.ENVIRONMENT,
+        stdin=subprocess.PIPE,  # Wine can't hand on a file of Linux
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        encoding="cp1252",
+        errors="replace",
+    )
+    lines = []
+    reader = Thread(target=lines.extend, args=[server.stdout])
+    reader.start()
 
     def addresses():
-        return re.findall(rf"http://127.0.0.1:{port}/\S*token=\w+", log.read_text("cp1252"))
+        return re.findall(rf"http://127.0.0.1:{port}/\S*token=\w+", "".join(lines))
 
     with server, sync_playwright() as playwright:
         try:
             wait_until(lambda: addresses() or server.poll() is not None)
-            assert addresses(), log.read_text("cp1252")
+            assert addresses(), lines
             wait_until_listening(addresses()[0])
             browser = playwright.chromium.launch(executable_path=find_browser(), args=FLAGS)
             page = browser.new_page(viewport=WINDOW)
@@ -69,6 +73,7 @@ def tour():
             page.screenshot(path=wine.FOLDER / "tour.png")
         finally:
             wine.start()  # anew, which ends the server and its kernel
+            reader.join()
 
 
 def test_the_tour_plays_in_a_browser_and_a_campaign_is_interrupted(tour):

@@ -31,21 +31,6 @@ def test_the_notebooks_are_found_beside_a_folder_named_labs(tmp_path: Path) -> N
     assert (tmp_path / "labs" / "00_tour.ipynb").is_file()
 
 
-@pytest.mark.parametrize(
-    "arguments",
-    [
-        ["-m", "raftcore", "labs", "copy"],
-        ["-c", "from widgets import Lab; from raftcore import Cluster; Lab(Cluster()).close()"],
-        ["-c", "from raftcore.fuzz import hunt; assert not hunt(seeds=2, cores=2)"],
-    ],
-)
-def test_the_lab_needs_no_pth_file(arguments, tmp_path: Path) -> None:
-    """iCloud hides those files below .venv, and Python then skips them, as it does with -S."""
-    env = os.environ | {"PYTHONPATH": sysconfig.get_path("purelib")}
-
-    subprocess.run([sys.executable, "-S", *arguments], cwd=tmp_path, env=env, check=True)
-
-
 def test_the_command_has_the_version_and_one_name() -> None:
     def output(*command: object) -> str:
         return subprocess.check_output(command, text=True)

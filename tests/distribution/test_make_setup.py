@@ -119,6 +119,30 @@ def test_an_environment_that_uv_has_made_gets_pip(source, can_get_pip):
     assert (source / ".venv" / "bin" / "python").exists()
 
 
+@pytest.mark.parametrize("before", ["nothing", "an editor's", "a deleted link", "a synced link"])
+def test_the_environment_is_where_icloud_hides_no_file(source, before):
+    """It hides those below a folder whose name begins with a dot, and skips one named *.nosync."""
+    named = python(source, 15)
+    if before == "an editor's":
+        subprocess.run([source / "python3.15", "-m", "venv", source / ".venv"], check=True)
+        (source / ".venv/own-package").touch()
+    elif before != "nothing":
+        make(source, "setup", named)
+        (source / ".venv/old-package").touch()
+        if before == "a deleted link":
+            (source / ".venv").unlink()
+        else:  # as on the user's second Mac
+            shutil.rmtree((source / ".venv").resolve())
+
+    assert make(source, "setup", named).returncode == 0
+
+    parts = (source / ".venv/bin/python").resolve(strict=True).relative_to(source.resolve()).parts
+    assert not any(part.startswith(".") for part in parts)
+    assert any(part.endswith(".nosync") for part in parts)
+    assert (source / ".venv/own-package").exists() == (before == "an editor's")
+    assert not (source / ".venv/old-package").exists()
+
+
 def test_an_environment_whose_python_is_gone_says_what_to_remove(source):
     make(source, "setup", python(source, 14))
     (source / ".venv" / "bin" / "python").unlink()

@@ -12,6 +12,7 @@ from helpers.classes import answer
 from helpers.seeds import seeds
 from helpers.writers import ADD_FILES, REPLACE_FILES, command, contents, work_folder
 
+from raftcore._support.atomic_files import save_together
 from raftcore._support.file_lock import locked
 from raftcore.course import CHALLENGES
 from raftcore.course.classroom.student.saved_run import KEPT
@@ -72,6 +73,24 @@ def test_the_same_files_are_written_as_without_a_scanner(name, seed, folder, mon
             WRITERS[name](folder)
     assert scanner.refusals
     assert contents(folder).keys() == expected
+
+
+@pytest.mark.parametrize("stuck_name", ["b", "c"])
+def test_the_old_files_are_put_back_while_they_are_scanned(stuck_name, folder, monkeypatch):
+    save_together(folder, [(name, b"old") for name in "abc"])
+    before = contents(folder)
+    real_replace = os.replace
+
+    def replace(source, target):
+        if source == folder / stuck_name:
+            raise OSError(errno.EIO, "Input/output error")
+        real_replace(source, target)
+
+    monkeypatch.setattr(os, "replace", replace)
+    Scanner(monkeypatch, 0)
+    with pytest.raises(OSError, match="Input/output error"):
+        save_together(folder, [(name, b"new") for name in "abc"])
+    assert contents(folder) == before
 
 
 def test_a_damaged_solution_is_set_aside_while_it_is_scanned(folder, monkeypatch):

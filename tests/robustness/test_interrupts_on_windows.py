@@ -12,7 +12,7 @@ from helpers.classes import write_files
 pytestmark = pytest.mark.slow
 
 SCRIPT = """
-import _thread, os, threading, time
+import _thread, multiprocessing, os, psutil, threading, time
 from pathlib import Path
 
 from raftcore.cli.main import main
@@ -47,7 +47,9 @@ if __name__ == "__main__":
     try:
         {call}
     except KeyboardInterrupt:
-        print("stopped")
+        children = psutil.Process().children()
+        busy_children = [child for child in children if "trial" in str(child.cmdline())]
+        print("stopped", *multiprocessing.active_children(), *busy_children)
 """
 
 NEVER_LOADS = """

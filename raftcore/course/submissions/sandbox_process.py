@@ -5,9 +5,12 @@ what else the machine does, so running out of them does not count against it.
 """
 
 import os
+import shutil
+import weakref
 from contextlib import suppress
 from math import inf
 from pathlib import Path
+from tempfile import mkdtemp
 
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.course.submissions.sandbox import WHOLE_S, Command, Sandbox
@@ -72,8 +75,11 @@ class SandboxProcess(ProgramProcess):
         """When it may have used up its processor time, in such real time. Isolation has a limit."""
         timeout_s = WAITING * sandboxes.processor_s
         environment = os.environ | command.environment
+        # Also without isolation, the files that it writes are neither shared nor left behind.
+        folder = Path(mkdtemp(prefix="raft-submission-"))
+        self._remove_folder = weakref.finalize(self, shutil.rmtree, folder, ignore_errors=True)
         try:
-            super().__init__(command.words, Path.cwd(), title, timeout_s, environment=environment)
+            super().__init__(command.words, folder, title, timeout_s, environment=environment)
             greeting = super().exchange(b"")
             if greeting != b"\n":
                 sandboxes.failure = f"the sandbox began with {greeting[:100]!r}"
@@ -111,6 +117,10 @@ class SandboxProcess(ProgramProcess):
             raise
         finally:
             self._waited_s += watch.seconds
+
+    def close(self) -> None:
+        super().close()
+        self._remove_folder()
 
     def _remaining_s(self, waited_s: float) -> float:
         """Without isolation, also stop waiting when the process has used up its processor time."""

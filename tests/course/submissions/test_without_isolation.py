@@ -109,6 +109,29 @@ def test_a_loop_that_python_can_not_stop_costs_the_points_too(tmp_path, monkeypa
         assert "3 s of processor time" in grade.first_difference
 
 
+def test_short_steps_are_not_an_endless_loop_but_count_towards_the_limit(tmp_path, monkeypatch):
+    monkeypatch.setattr(project_grading, "SERVER_S", 4)
+    monkeypatch.setattr(sandbox_process, "WAITING", 50)
+    text = with_timer(
+        "import time",
+        "end_s = time.process_time() + 0.3",
+        "while time.process_time() < end_s: pass",
+        "self.set_timer(name, 1)",
+        "return",
+    )
+    grade = project_grade(tmp_path, {"raft.py": text})
+    assert "4 s of processor time" in grade.first_difference
+
+
+def test_each_server_has_an_empty_folder_that_ends_with_it(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    text = f"import io\nio.open('raft.log', 'x').close()\n{PLAIN}"
+    grade = project_grade(tmp_path, {"raft.py": text})
+    assert grade.points == grade.max_points, grade
+    assert not list(tmp_path.rglob("raft.log"))
+
+
 def test_time_without_the_processor_does_not_count(tmp_path, monkeypatch):
     monkeypatch.setattr(sandbox_process, "WAITING", 50)
     waits = "import time\ndef answer_request_vote(me, request, _=time.sleep(4)):\n    return 1"

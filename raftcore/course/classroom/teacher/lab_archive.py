@@ -12,14 +12,7 @@ from raftcore.course.classroom.teacher.released_files import released_names, wit
 ROOT = PARENTS["raftcore"]
 PROJECT_SOLUTIONS = ("raftcore/course/tutorial_raft.py", "labs/14_other_rafts.ipynb")
 
-SETUP_FILES = (
-    "pyproject.toml",
-    "hatch_build.py",
-    "constraints.txt",
-    "environment.yml",
-    "Makefile",
-    "LICENSE",
-)
+SETUP_FILES = ("pyproject.toml", "constraints.txt", "environment.yml", "Makefile", "LICENSE")
 WHEEL_METADATA = ("METADATA", "WHEEL", "entry_points.txt", "licenses/LICENSE")
 
 SOURCE_INSTRUCTIONS = r"""On Linux and macOS, run `make lab` in the lab's folder.

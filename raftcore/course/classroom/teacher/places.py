@@ -6,13 +6,13 @@ from pathlib import Path
 from msgspec import Struct
 
 from raftcore._support.hidden_files import is_hidden
-from raftcore._support.portable_paths import in_order, portable_name
+from raftcore._support.portable_paths import in_order
 from raftcore._support.printable import printable
 from raftcore.course.classroom.teacher.course_file import Course
 from raftcore.course.classroom.teacher.uploads import (
     CACHE,
     TIMESTAMP,
-    folded,
+    is_named,
     students_in,
     subfolder_for,
 )
@@ -81,7 +81,7 @@ def _contents(folder: Path) -> list[Path]:
 
 
 def _with_name(paths: list[Path], name: str) -> list[Path]:
-    return [path for path in paths if folded(path.name) in map(folded, (name, portable_name(name)))]
+    return [path for path in paths if is_named(path, name)]
 
 
 def _subfolders(path: Path, names: list[str]) -> dict[str, Path]:

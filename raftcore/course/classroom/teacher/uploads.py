@@ -19,7 +19,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.hidden_files import is_hidden
-from raftcore._support.portable_paths import in_order
+from raftcore._support.portable_paths import in_order, portable_name
 from raftcore.arguments.file_sizes import SMALL_BYTES
 from raftcore.course.classroom.common.archives import (
     ARCHIVES,
@@ -277,7 +277,12 @@ def subfolder_for(name: str, folder: Path) -> Path | None:
     subfolders = (
         path for path in in_order(folder.iterdir()) if path.is_dir() and not path.is_symlink()
     )
-    return next((path for path in subfolders if folded(path.name) == folded(name)), None)
+    return next((path for path in subfolders if is_named(path, name)), None)
+
+
+def is_named(path: Path, name: str) -> bool:
+    """Whether the path has this name in any case, or the form of it that Windows allows."""
+    return folded(path.name) in (folded(name), folded(portable_name(name)))
 
 
 class _Collector:
@@ -354,7 +359,7 @@ class _Collector:
         for label in sorted(set(labels).difference(counted_labels)):
             submission.skipped[f"the upload of {label}"] = f"the folder {folder} is graded instead"
         for upload in (upload for label in labels for upload in senders[label]):
-            is_named_right = folded(upload.path.name) == folded(self._assignment.name)
+            is_named_right = is_named(upload.path, self._assignment.name)
             if is_named_right and all((upload.path / name).is_file() for name in EXCHANGE_FILES):
                 collection.exchange[upload.path] = author
         collection.submissions[author] = submission

@@ -7,16 +7,18 @@ from random import Random
 from urllib.parse import unquote
 
 import pytest
-from helpers.classes import write_files
+from helpers.classes import solve, write_files
 from helpers.example_class import GRANTS_TWICE
 from helpers.seeds import seeds
 
+from raftcore import ControlError
 from raftcore._support.portable_paths import in_order
 from raftcore.cli.main import main
 from raftcore.course import hand_in
 from raftcore.course.classroom.common.homework import run_file
 from raftcore.course.classroom.common.tasks import ExerciseTask
 from raftcore.course.classroom.teacher import class_grading
+from raftcore.course.classroom.teacher.uploads import subfolder_for
 from raftcore.course.submissions.outcome import Outcome
 
 # From Microsoft's "Naming Files, Paths, and Namespaces".
@@ -71,6 +73,17 @@ def test_no_file_of_a_student_gets_such_a_name(name, capsys):
     assert not ntpath.isreserved(archive.name)
     assert f"Hand in {archive.name}." in capsys.readouterr().out
     assert not ntpath.isreserved(run_file(name))
+
+
+def test_such_an_assignment_keeps_better_work_and_is_found_in_the_handouts_folder():
+    run = solve(Path(), "ada", "Two leaders")
+    hand_in("aux", student="ada", challenges=["Two leaders"])
+    run.unlink()
+    with pytest.raises(ControlError, match="better work"):
+        hand_in("aux", student="ada", challenges=["Two leaders"])
+
+    Path("class/ada/_aux").mkdir(parents=True)
+    assert subfolder_for("aux", Path("class/ada")) == Path("class/ada/_aux")
 
 
 @pytest.mark.parametrize("seed", seeds(20, weekly=200))

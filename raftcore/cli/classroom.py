@@ -317,15 +317,21 @@ def _kept_seed_note(part: str, course_seed: int, is_private: bool) -> str:
 
 def _enter_marks(book: Gradebook, grader: Grader, jobs: list[GradingJob]) -> None:
     progress = ProgressLine(sys.stderr)
-    with closing(grader.grade(jobs)) as marks:
-        for graded_count, (job, raw_mark) in enumerate(marks, start=1):
+    graded_count = 0
+
+    def show_waiting(job: GradingJob) -> None:
+        task = f"{printable(job.student)}, {job.task.title}"
+        progress(f"{graded_count} of {len(jobs)} graded; working on {task}")
+
+    with closing(grader.grade(jobs, show_waiting)) as marks:
+        for job, raw_mark in marks:
+            graded_count += 1
             mark = book.enter(job, raw_mark)
             progress.clear()
             sys.stdout.write(
                 f"{printable(job.student)}, {job.task.title}: {_describe_mark(mark)}\n"
             )
             sys.stdout.flush()
-            progress(f"{graded_count} of {len(jobs)} graded")
     progress.clear()
 
 

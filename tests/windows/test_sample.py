@@ -1,29 +1,56 @@
-"""A sample of every package's tests, run by Windows' Python."""
+"""A sample of every package's tests, run by Windows' Python. All of them would take hours."""
 
 import pytest
+from helpers.paths import ROOT
 from windows import wine
 
-LAPTOP_TESTS = [
-    "tests/course/classroom/teacher/test_file_names.py",
-    "tests/course/submissions/test_without_isolation.py",
-    "tests/robustness/test_held_files.py",
-    "tests/robustness/test_interrupts_on_windows.py",
-    "tests/study/test_folder_names.py",
-]
-PYTEST = wine.PYTHON, "-m", "pytest", "-q", "-n", "auto", "-o", "faulthandler_timeout=0"
+SAMPLE = """
+_support/test_atomic_files.py _support/test_interrupts.py
+arguments/test_keywords.py
+bugs/test_planted_bugs.py
+checks/test_leases.py
+cli/test_copy_labs.py cli/test_main.py
+cluster/api/test_cluster.py
+conformance/test_warnings.py
+consensus/test_election.py
+course/classroom/teacher/test_uploads.py course/predictions/test_saved_answers.py
+explain/test_commit.py
+facts/test_steps_by_spying.py
+formats/test_released_files.py
+fuzz/reports/test_story.py
+modelcheck/test_bfs.py
+nodes/test_node.py
+recording/test_parquet_file.py
+server/test_server.py
+statemachine/test_store.py
+storage/test_wal_format.py
+study/test_folder_names.py
+told_runs/test_terms.py
+trace/test_identity.py
+user_code/common/test_timeout.py
+vocabulary/test_dependent_defaults.py
+widgets/play/test_player.py
+workers/test_cores.py
+"""
+WRITTEN_FOR_WINDOWS = """
+course/classroom/teacher/test_file_names.py course/submissions/test_without_isolation.py
+robustness/test_held_files.py robustness/test_interrupts_on_windows.py
+"""
+
+
+def test_the_sample_has_every_package_that_runs_on_windows():
+    packages = {path.parent.name for path in ROOT.glob("raftcore/*/__init__.py")} | {"widgets"}
+    assert packages - {name.partition("/")[0] for name in SAMPLE.split()} == {"live"}
 
 
 @pytest.mark.parametrize(
-    "selection",
-    [
-        pytest.param(
-            ["-m", "not (slow or real_time or pysyncobj or go or browser)", "@tests/quick.txt"],
-            id="make test",
-        ),
-        pytest.param(LAPTOP_TESTS, id="laptops"),
-    ],
+    "names, marks",
+    [(SAMPLE, "not (slow or real_time or pysyncobj or go)"), (WRITTEN_FOR_WINDOWS, "")],
+    ids=["of every package", "written for Windows"],
 )
-def test_the_tests_pass(selection, capsys):
-    output = wine.run(*PYTEST, *selection)
+def test_the_tests_pass(names, marks, capsys):
+    files = [f"tests/{name}" for name in names.split()]
+    options = "-q", "--tb=short", "-n", "auto", "-o", "faulthandler_timeout=0", "-m", marks
+    output = wine.run(wine.PYTHON, "-m", "pytest", *options, *files)
     with capsys.disabled():
         print(output.splitlines()[-1])

@@ -6,9 +6,9 @@ submission behaves. An exception or a dead worker is a failure of the grader: th
 """
 
 import shutil
-from collections.abc import Generator, Iterable, Sequence
+from collections.abc import Callable, Generator, Iterable, Sequence
 from concurrent.futures import Future
-from functools import cache
+from functools import cache, partial
 from hashlib import file_digest, sha256
 from pathlib import Path
 from typing import TypeAlias
@@ -19,6 +19,7 @@ from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.portable_paths import scratch_folder
+from raftcore._support.progress_line import silent
 from raftcore.course.classroom.common.tasks import PartTask, Settings, Task
 from raftcore.course.classroom.teacher.course_file import load_modules
 from raftcore.course.classroom.teacher.uploads import Files
@@ -86,8 +87,13 @@ class Grader:
             lab_digest(),
         )
 
-    def grade(self, jobs: Iterable[GradingJob]) -> Generator[tuple[GradingJob, Mark]]:
-        """Yield the mark for each job as soon as it is ready."""
+    def grade(
+        self, jobs: Iterable[GradingJob], on_wait: Callable[[GradingJob], object] = silent
+    ) -> Generator[tuple[GradingJob, Mark]]:
+        """Yield the mark for each job as soon as it is ready.
+
+        While none is, `on_wait` is called now and then with the job that has run longest.
+        """
         with scratch_folder("raft-grading-") as scratch:
             workers = LocalProcesses(self._cores)
             jobs_by_future: dict[Future[Outcome], GradingJob] = {}
@@ -108,7 +114,8 @@ class Grader:
                         )
                         jobs_by_future[future] = job
                 while jobs_by_future:
-                    for future in first_done(jobs_by_future):
+                    oldest_job = next(iter(jobs_by_future.values()))
+                    for future in first_done(jobs_by_future, partial(on_wait, oldest_job)):
                         yield jobs_by_future.pop(future), _mark_of(future)
             finally:
                 workers.shutdown(cancel_futures=True)

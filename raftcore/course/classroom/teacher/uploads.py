@@ -436,7 +436,8 @@ def _possible_authors(
         author = assignment.author(student)
         if sender.label in (student.id, author, folder_name(author)):
             return [author]
-        is_labelled_with_id = folded(sender.label) in map(folded, (student.id, folder_name(author)))
+        labels = student.id, folder_name(author), author.rstrip(".")  # Windows drops a final dot
+        is_labelled_with_id = folded(sender.label) in map(folded, labels)
         if is_labelled_with_id or _has_id(sender, student):
             id_matches.add(author)
         names = _spellings(student.name)

@@ -1,5 +1,6 @@
 """What is graded again, and what a failure of the grader or an interrupt leaves."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -107,3 +108,12 @@ def test_whatever_can_change_the_points_changes_the_key(
     keys.append(key())
     monkeypatch.setattr(class_grading, "lab_digest", lambda: "of another version")
     assert len({*keys, key()}) == len(keys) + 1
+
+
+def test_the_teacher_sees_whose_work_takes_long(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr("raftcore.workers.waiting.WAKE_S", 0.001)  # less than a worker's start
+    monkeypatch.setattr("raftcore._support.progress_line.LOG_INTERVAL_S", 0)
+    course = 'students = [{id = "ada"}]\nassignments = [{name = "a", challenges = ["Two leaders"]}]'
+    write_files(tmp_path, {"course.toml": course, "class/ada/note.txt": ""})
+    assert main(["grade", "class", "--course", "course.toml"]) == 0
+    assert re.search("0 of 1 graded.*ada.*Two leaders", capsys.readouterr().err)

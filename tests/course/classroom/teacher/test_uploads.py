@@ -50,6 +50,13 @@ def test_a_file_gets_its_student_and_its_own_name(tmp_path: Path, name: str, stu
     assert collected(tmp_path, name).submissions[student].files == {"raft.py": tmp_path / name}
 
 
+@pytest.mark.parametrize("name", ["Team Jr", "Team Jr_"])
+def test_a_group_with_a_final_dot_has_a_folder_that_windows_can_make(name, tmp_path):
+    write_files(tmp_path, {f"{name}/raft.py": ""})
+    students = [Student("lou", group="Team Jr.")]
+    assert list(collect([tmp_path], students, IN_GROUPS, tmp_path).submissions) == ["Team Jr."]
+
+
 def test_the_latest_raft_in_canvas_gets_the_name_and_the_earlier_one_stays(tmp_path: Path) -> None:
     names = "royzoe_55_815_raft.py", "royzoe_55_816_raft-1.py"
     files = collected(tmp_path, *names).submissions["zoe"].files

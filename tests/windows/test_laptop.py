@@ -37,8 +37,9 @@ def test_the_examples_of_the_readme_run():
 
 
 @pytest.fixture
-def tour():
+def tour(monkeypatch):
     """The page of the tour, as the README's last command serves it."""
+    monkeypatch.setattr("helpers.waiting.LIMIT_S", 300)  # imports are slow under Wine
     port = free_port()
     *_, start = wine.readme_commands()
     options = "--no-browser", f"--port={port}", "--expose-app-in-browser"

@@ -50,7 +50,7 @@ def test_the_sample_has_every_package_that_runs_on_windows():
 )
 def test_the_tests_pass(names, marks, capsys):
     files = [f"tests/{name}" for name in names.split()]
-    options = "-q", "--tb=short", "-n", "auto", "-o", "faulthandler_timeout=0", "-m", marks
+    options = "-q", "--tb=short", "-o", "faulthandler_timeout=0", "-m", marks
     output = wine.run(wine.PYTHON, "-m", "pytest", *options, *files)
     with capsys.disabled():
         print(output.splitlines()[-1])

@@ -33,11 +33,14 @@ UNSET = ("PYTHON", "PYTEST_", "PIP_FIND_LINKS", "LC_", "DISPLAY", "WAYLAND_DISPL
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(UNSET)} | {
     "WINEPREFIX": str(PREFIX),
     "WINEDEBUG": "-all",
-    # NumPy needs Microsoft's ucrtbase, which comes with this Python. Wine's wbemprox crashes pip.
-    "WINEDLLOVERRIDES": "ucrtbase=n,b;mscoree,mshtml,wbemprox,winedbg.exe,winemenubuilder.exe=",
+    # NumPy needs Microsoft's ucrtbase, which comes with this Python. mountmgr slows each `stat`.
+    "WINEDLLOVERRIDES": "ucrtbase=n,b;mscoree,mshtml,winedbg.exe,winemenubuilder.exe,mountmgr.sys=",
     "LANG": "C.UTF-8",
     "USER": USER,
 }
+
+ON_ONE_CORE = "taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))
+"""Each use of a file is a call to Wine's server, which takes four times as long across cores."""
 
 
 def windows_path(path: Path) -> str:
@@ -46,7 +49,8 @@ def windows_path(path: Path) -> str:
 
 def command(*words: str | Path) -> list[str]:
     """The command that runs these words under Wine, which gets each Path as Windows writes it."""
-    return ["wine", *(windows_path(word) if isinstance(word, Path) else word for word in words)]
+    arguments = (windows_path(word) if isinstance(word, Path) else word for word in words)
+    return [*ON_ONE_CORE, "wine", *arguments]
 
 
 def run(*words: str | Path, folder: Path = SOURCE, code: int = 0) -> str:
@@ -74,7 +78,8 @@ def start() -> None:
     PREFIX.mkdir(parents=True, exist_ok=True)
     stop()  # after a check that was killed
     with (FOLDER / "wine.log").open("wb") as log:
-        for words in (["wineserver", "-p"], ["wineboot"], command("winecfg", "-v", "win10")):
+        server = [*ON_ONE_CORE, "wineserver", "-p"]
+        for words in (server, command("wineboot"), command("winecfg", "-v", "win10")):
             subprocess.run(words, env=ENVIRONMENT, input=b"", stdout=log, stderr=log, check=True)
 
 
@@ -95,6 +100,7 @@ def install_python() -> None:
     )
     for linux_folder in ("lib", "bin"):  # Wine could take lib for Lib
         shutil.rmtree(BASE_PYTHON / linux_folder, ignore_errors=True)
+    (BASE_PYTHON / "DLLs/_wmi.pyd").unlink()  # under Wine, it hangs or crashes
     # Wine 8 has neither CopyFile2, which shutil uses, nor ProcessPrng, which wheels in Rust use.
     module = BASE_PYTHON / "Lib/shutil.py"
     source = module.read_bytes().replace(b'hasattr(_winapi, "CopyFile2")', b"False")

@@ -15,7 +15,6 @@ from raftcore.course import EXERCISES, QUESTIONS, score
 from raftcore.course.challenges import verify
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.saved_answers import load_answers
-from raftcore.live.cluster_file import create_cluster, open_or_create
 
 HERE = Path(__file__).parent
 every_release = pytest.mark.parametrize(
@@ -73,6 +72,8 @@ def test_an_exercise_has_the_config_that_it_is_given():
 
 @needs_posix("live servers")
 def test_the_same_program_opens_its_live_cluster_again(tmp_path: Path):
+    from raftcore.live.cluster_file import create_cluster, open_or_create  # noqa: PLC0415
+
     data = tmp_path / "data"
     saved_config = FIGURE_2.replace(fast_backtracking=True)  # what a file without the setting means
     create_cluster(data, 3, saved_config)

@@ -57,7 +57,7 @@ import io, time
 
 def wait():
     io.open({started!r}, "w").close()
-    time.sleep(90)
+    time.sleep(60)
 
 def answer_request_vote(me, request, unused=wait()):
     return None

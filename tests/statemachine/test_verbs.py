@@ -1,10 +1,12 @@
 """What must hold for every verb of the store, including a new one."""
 
-import pytest
+from pkgutil import resolve_name
 
-from raftcore import Client, Cluster, ProgramClient
+import pytest
+from helpers.needs import needs_posix
+
+from raftcore import Cluster
 from raftcore.checks import check, history
-from raftcore.live import LiveClient
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.vocabulary.commands import VERBS
 
@@ -20,8 +22,16 @@ def test_the_description_agrees_with_the_class(name: str) -> None:
         assert format_command(command) == text
 
 
-@pytest.mark.parametrize("client_class", [Client, ProgramClient, LiveClient])
-def test_every_client_has_a_method_for_the_verb(name: str, client_class: type) -> None:
+@pytest.mark.parametrize(
+    "class_name",
+    [
+        "raftcore:Client",
+        "raftcore:ProgramClient",
+        pytest.param("raftcore.live:LiveClient", marks=needs_posix("raftcore.live")),
+    ],
+)
+def test_every_client_has_a_method_for_the_verb(name: str, class_name: str) -> None:
+    client_class = resolve_name(class_name)
     assert hasattr(client_class, name.lower())
 
 

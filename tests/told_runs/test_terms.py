@@ -6,6 +6,7 @@ import re
 import pytest
 from helpers.mentions import Mentions
 from helpers.mixes import Mix, MixedRun
+from helpers.needs import needs_posix
 from helpers.opaque_raft import OpaqueRaft
 from helpers.recorded_runs import run_of
 from helpers.rule_changes import (
@@ -21,7 +22,6 @@ from solutions.plain_raft import PlainRaft
 from raftcore import FIGURE_2, RECIPES, Cluster, Rules, by_hand
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.fuzz.runs.random_run import RandomRun
-from raftcore.live import LiveClient, LiveCluster
 from raftcore.told_runs.chapter import CAPTION_CHARACTERS, captions
 from raftcore.told_runs.teller import tell_terms
 from raftcore.vocabulary import events as ev
@@ -377,7 +377,10 @@ def test_a_halt_is_told_briefly():
 
 
 @pytest.mark.slow
+@needs_posix("raftcore.live")
 def test_the_faults_of_a_live_cluster_are_told():
+    from raftcore.live import LiveClient, LiveCluster  # noqa: PLC0415
+
     async def write_city(cluster: LiveCluster) -> None:
         async with LiveClient(cluster.data) as client:
             await client.set("city", "Oslo")

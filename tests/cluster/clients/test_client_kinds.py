@@ -11,7 +11,7 @@ from helpers.client_kinds import (
     use_every_member,
     writes,
 )
-from helpers.needs import needs_pysyncobj
+from helpers.needs import needs_posix, needs_pysyncobj
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -19,7 +19,6 @@ from raftcore import Cluster
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.cluster.api.client_api import Client
 from raftcore.cluster.drivers.program_client import ProgramClient
-from raftcore.live import LiveClient
 from raftcore.nodes import PySyncObj
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Cas, Delete
@@ -39,7 +38,10 @@ def members(kind: type, without: set[str]) -> dict[str, object]:
     }
 
 
+@needs_posix("raftcore.live")
 def test_all_clients_have_the_same_members_and_parameters():
+    from raftcore.live import LiveClient  # noqa: PLC0415
+
     assert members(ProgramClient, set()) == members(Client, set())
     assert members(LiveClient, NEED_CONNECTIONS) == members(Client, set())
 

@@ -27,6 +27,8 @@ from raftcore.nodes import Etcd, Program
 
 PLAIN = PLAIN_RAFT.read_text(encoding="utf-8")
 NO_SIGNALS = "import signal\nfor name in 'SIGPROF', 'setitimer': vars(signal).pop(name, None)"
+LIMIT_S = 4 if os.name == "posix" else 10
+"""More processor time than a submission needs to start, which takes long under Wine."""
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("_fewer_runs")]
 
@@ -97,20 +99,20 @@ def test_an_endless_loop_of_a_raft_is_reported_with_its_line(loop, tmp_path):
 
 
 def test_a_loop_that_python_can_not_stop_costs_the_points_too(tmp_path, monkeypatch):
-    monkeypatch.setattr(project_grading, "SERVER_S", 3)
+    monkeypatch.setattr(project_grading, "SERVER_S", LIMIT_S)
     monkeypatch.setattr(sandbox_process, "WAITING", 50)
     loop = "sum(range(10**13))"
     function = f"def answer_request_vote(me, request):\n    return {loop}"
     for grade in (
         project_grade(tmp_path, {"raft.py": with_timer(loop)}),
-        exercise_grade(tmp_path, function, processor_s=3),
+        exercise_grade(tmp_path, function, processor_s=LIMIT_S),
     ):
         assert grade.points == 0
-        assert "3 s of processor time" in grade.first_difference
+        assert f"{LIMIT_S} s of processor time" in grade.first_difference
 
 
 def test_short_steps_are_not_an_endless_loop_but_count_towards_the_limit(tmp_path, monkeypatch):
-    monkeypatch.setattr(project_grading, "SERVER_S", 4)
+    monkeypatch.setattr(project_grading, "SERVER_S", LIMIT_S)
     monkeypatch.setattr(sandbox_process, "WAITING", 50)
     text = with_timer(
         "import time",
@@ -120,7 +122,7 @@ def test_short_steps_are_not_an_endless_loop_but_count_towards_the_limit(tmp_pat
         "return",
     )
     grade = project_grade(tmp_path, {"raft.py": text})
-    assert "4 s of processor time" in grade.first_difference
+    assert f"{LIMIT_S} s of processor time" in grade.first_difference
 
 
 def test_each_server_has_an_empty_folder_that_ends_with_it(tmp_path, monkeypatch):
@@ -134,8 +136,9 @@ def test_each_server_has_an_empty_folder_that_ends_with_it(tmp_path, monkeypatch
 
 def test_time_without_the_processor_does_not_count(tmp_path, monkeypatch):
     monkeypatch.setattr(sandbox_process, "WAITING", 50)
-    waits = "import time\ndef answer_request_vote(me, request, _=time.sleep(4)):\n    return 1"
-    grade = exercise_grade(tmp_path, waits, processor_s=3)
+    sleep = f"time.sleep({LIMIT_S + 1})"
+    waits = f"import time\ndef answer_request_vote(me, request, _={sleep}):\n    return 1"
+    grade = exercise_grade(tmp_path, waits, processor_s=LIMIT_S)
     assert "processor time" not in grade.first_difference
     assert "RequestVoteReply" in grade.first_difference
 

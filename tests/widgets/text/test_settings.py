@@ -4,10 +4,10 @@ import random
 
 import pytest
 from helpers import node_mistakes as mistakes
+from helpers.needs import needs_posix
 from msgspec.structs import asdict
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
-from raftcore.live.link_faults import with_real_links
 from widgets import Lab
 from widgets.text.settings import settings_text, unusual_settings
 from widgets.views.playback.playback_bar import PlaybackBar
@@ -130,7 +130,10 @@ def test_another_raft_may_ignore_its_settings_so_only_network_and_disks_are_name
 
 
 @pytest.mark.parametrize("seed", range(20))
+@needs_posix("raftcore.live")
 def test_a_live_run_has_a_real_network_and_disks_so_only_the_others_are_named(seed: int):
+    from raftcore.live.link_faults import with_real_links  # noqa: PLC0415
+
     names = set(random_names(seed)) - NETWORK_AND_DISKS - {"overload_protection"}
     config = with_real_links(Config(**changes_of(names)))
     settings = unusual_settings(Cluster(config=config).view, is_live=True)

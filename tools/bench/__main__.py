@@ -16,6 +16,7 @@ BENCHMARKS = {
     "what-breaks": "tools.bench.core:changed_rules",
     "browser": "tools.bench.jupyterlab:browser",
     "large-browser": "tools.bench.jupyterlab:large_browser",
+    "plain-jupyter": "tools.bench.jupyterlab:plain_jupyter",
     "frame": "tools.bench.lab:frame",
     "frame-by-size": "tools.bench.lab:frame_by_size",
     "undo": "tools.bench.lab:undo",

@@ -35,6 +35,8 @@ def export_commit(commit: str, folder: Path) -> Path:
     git("archive", f"--output={archive}", commit)
     shutil.unpack_archive(archive, tree)
     shutil.rmtree(tree / "tools")
+    # The benchmarks start and drive JupyterLab with these helpers.
+    shutil.copytree(ROOT / "tests/browser", tree / "tests/browser", dirs_exist_ok=True)
     # Otherwise its first run would include the time to compile it.
     for package in ("raftcore", "widgets"):
         compileall.compile_dir(tree / package, quiet=1)

@@ -139,7 +139,6 @@ def test_the_page_plays_and_a_leader_is_elected(open_page, failover):
     page = open_page(failover)
     expect(leaders(page)).to_have_count(0)
     page.evaluate(EARLY_FRAMES)
-    page.get_by_role("combobox", name="speed").select_option("1 s/s")
     page.get_by_role("button", name="Play").click()
     expect(leaders(page)).to_have_count(1, timeout=LIMIT_MS)
     page.wait_for_function(WIDEST_SHAPE, timeout=LIMIT_MS)
@@ -148,6 +147,30 @@ def test_the_page_plays_and_a_leader_is_elected(open_page, failover):
     stands = clock_ms(page)
     page.wait_for_timeout(300)
     assert clock_ms(page) == stands
+
+
+NO_WORKERS = {
+    "a policy forbids them": """new MutationObserver(() => {
+        if (!document.head || document.querySelector("#policy")) return;
+        const attributes = { id: "policy", httpEquiv: "Content-Security-Policy" };
+        const policy = Object.assign(document.createElement("meta"), attributes);
+        policy.content = "worker-src 'none'";
+        document.head.append(policy);
+    }).observe(document, { childList: true, subtree: true });""",
+    "the browser throws": "window.Worker = class { constructor() { throw new Error('no'); } };",
+}
+
+
+@pytest.mark.parametrize("obstacle", ["", *NO_WORKERS])
+def test_messages_move_with_a_worker_and_without(obstacle, open_page, failover, browser_errors):
+    page = open_page(failover, NO_WORKERS.get(obstacle, ""))
+    page.get_by_role("button", name="Play").click()
+    page.wait_for_function(WIDEST_SHAPE, timeout=LIMIT_MS)
+    assert len(page.workers) == (0 if obstacle else 1)
+
+    page.get_by_role("button", name="Pause").click()
+    page.wait_for_function(f"!({WIDEST_SHAPE})()", timeout=LIMIT_MS)
+    browser_errors[:] = [error for error in browser_errors if "worker-src" not in error]
 
 
 HIDE_BRIEFLY = """async () => {

@@ -6,7 +6,7 @@ from pathlib import Path
 from playwright.sync_api import Browser, Page, expect
 
 from browser.lab_page import LIMIT_MS, opened
-from browser.notebook_page import EXECUTE
+from browser.notebook_page import DARK, EXECUTE, use_theme
 from widgets.assets import read_assets
 
 WRITE = """
@@ -92,3 +92,11 @@ def test_a_write_is_drawn_without_a_second_paint_and_with_few_elements(notebook:
 
     cells = notebook.locator(".rl-log td[data-index]")
     assert cells.locator("*").count() == cells.count() > 0
+
+
+def test_the_answer_stays_clear_of_the_tabs_when_the_theme_changes(notebook: Page):
+    opened(notebook, LAB, "lab.play()")
+    use_theme(notebook, DARK)
+    answer = notebook.locator(".rl-answer-line").bounding_box()
+    tabs = notebook.locator(".rl-drawer .rl-view").bounding_box()
+    assert answer["x"] + answer["width"] <= tabs["x"] + 8  # the tabs' own padding

@@ -1,4 +1,4 @@
-// The lab's grid. Each view is a bundle of its own, so their shared state is on the grid's element:
+// The lab's grid. Each view has a model of its own, so their shared state is on the grid's element:
 //
 //   class rl-without-NAME   the view is not chosen (lab_grid.py at first, and then `chooseViews`)
 //   class rl-lab-comparing  two runs are shown (lab_grid.py)

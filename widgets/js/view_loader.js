@@ -1,5 +1,5 @@
-// The script of each view's own model. It loads the view's code from a model that all views of that
-// kind share, and works around anywidget's two time limits, which a busy browser exceeds. Keep it
+// The script of each view's own model. It loads the view's code from a model that views share,
+// and works around anywidget's two time limits, which a busy browser exceeds. Keep it
 // short: the browser keeps one copy for each view that was ever in the page.
 
 import { widgetOf } from "./kernel_model.js";

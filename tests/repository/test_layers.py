@@ -120,14 +120,6 @@ def test_no_test_module_imports_another():
         ("get", "client", ["server", "consensus"]),
     ],
 )
-@pytest.mark.slow
-def test_pytest_can_collect_the_tests_on_windows():
-    """One module that fails to import ends the whole run. tests/live skips itself."""
-    for path in (ROOT / "tests").rglob("*.py"):
-        imports = re.findall(r"(?m)^from raftcore\.(?:live|cli\.live)\b", path.read_text("utf-8"))
-        assert not imports or path.is_relative_to(ROOT / "tests/live"), path
-
-
 @needs_posix("real servers")
 def test_live_processes_load_only_what_they_need(command: str, module: str, needless: list[str]):
     """Each server is a process, and so is each command of the client."""
@@ -144,3 +136,11 @@ def test_live_processes_load_only_what_they_need(command: str, module: str, need
     assert (
         loaded_among(loaded, [f"raftcore.{name}" for name in (*needless, "fuzz", "course")]) == []
     )
+
+
+@pytest.mark.slow
+def test_pytest_can_collect_the_tests_on_windows():
+    """One module that fails to import ends the whole run. tests/live skips itself."""
+    for path in (ROOT / "tests").rglob("*.py"):
+        imports = re.findall(r"(?m)^from raftcore\.(?:live|cli\.live)\b", path.read_text("utf-8"))
+        assert not imports or path.is_relative_to(ROOT / "tests/live"), path

@@ -51,6 +51,8 @@ def test_the_sample_has_every_package_that_runs_on_windows():
 def test_the_tests_pass(names, marks, capsys):
     files = [f"tests/{name}" for name in names.split()]
     options = "-q", "--tb=short", "-o", "faulthandler_timeout=0", "-m", marks
-    output = wine.run(wine.PYTHON, "-m", "pytest", *options, *files)
+    # Asked for the processor time of another process, Wine 8 returns the caller's own.
+    selection = "-k", "not (test_without_isolation and processor_time)"
+    output = wine.run(wine.PYTHON, "-m", "pytest", *options, *selection, *files)
     with capsys.disabled():
         print(output.splitlines()[-1])

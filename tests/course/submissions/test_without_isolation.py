@@ -27,8 +27,8 @@ from raftcore.nodes import Etcd, Program
 
 PLAIN = PLAIN_RAFT.read_text(encoding="utf-8")
 NO_SIGNALS = "import signal\nfor name in 'SIGPROF', 'setitimer': vars(signal).pop(name, None)"
-LIMIT_S = 4 if os.name == "posix" else 10
-"""More processor time than a submission needs to start, which takes long under Wine."""
+LIMIT_S = 4
+"""More processor time than a submission needs to start."""
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("_fewer_runs")]
 
@@ -98,7 +98,7 @@ def test_an_endless_loop_of_a_raft_is_reported_with_its_line(loop, tmp_path):
     assert re.search(f"has not returned.*line {line} of raft.py", grade.first_difference)
 
 
-def test_a_loop_that_python_can_not_stop_costs_the_points_too(tmp_path, monkeypatch):
+def test_a_loop_that_python_can_not_stop_uses_up_the_processor_time(tmp_path, monkeypatch):
     monkeypatch.setattr(project_grading, "SERVER_S", LIMIT_S)
     monkeypatch.setattr(sandbox_process, "WAITING", 50)
     loop = "sum(range(10**13))"
@@ -111,7 +111,7 @@ def test_a_loop_that_python_can_not_stop_costs_the_points_too(tmp_path, monkeypa
         assert f"{LIMIT_S} s of processor time" in grade.first_difference
 
 
-def test_short_steps_are_not_an_endless_loop_but_count_towards_the_limit(tmp_path, monkeypatch):
+def test_short_steps_are_not_an_endless_loop_but_add_up_as_processor_time(tmp_path, monkeypatch):
     monkeypatch.setattr(project_grading, "SERVER_S", LIMIT_S)
     monkeypatch.setattr(sandbox_process, "WAITING", 50)
     text = with_timer(
@@ -134,7 +134,7 @@ def test_each_server_has_an_empty_folder_that_ends_with_it(tmp_path, monkeypatch
     assert not list(tmp_path.rglob("raft.log"))
 
 
-def test_time_without_the_processor_does_not_count(tmp_path, monkeypatch):
+def test_sleep_is_not_processor_time(tmp_path, monkeypatch):
     monkeypatch.setattr(sandbox_process, "WAITING", 50)
     sleep = f"time.sleep({LIMIT_S + 1})"
     waits = f"import time\ndef answer_request_vote(me, request, _={sleep}):\n    return 1"

@@ -45,7 +45,6 @@ ONLY_OWN_FILES = {
     "raftcore/course/project/student_file.py",
     "raftcore/course/submissions/last_graded.py",
     "raftcore/course/submissions/project_build.py",
-    "raftcore/course/submissions/sandbox_process.py",
     "raftcore/live/temporary_folder.py",
     "raftcore/nodes/go_program.py",
     "widgets/js/generate.py",

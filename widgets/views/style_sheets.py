@@ -33,7 +33,6 @@ STYLE_SHEETS = {
     "checks_panel": ["js/list_panel.css", "views/checks/checks_panel.css"],
     "drawer": ["views/drawer/drawer.css"],
     "caption": ["views/caption/caption.css", "views/caption/stage.css"],
-    "choices": ["views/choices/choices.css"],
 }
 """By the name of a view's module. Of two equally specific rules, the later one wins."""
 

@@ -39,7 +39,7 @@ def test_no_long_message_leaves_a_worker(text, tmp_path):
     (tmp_path / "a.py").write_text(text)
     job = GradingJob("rules", "ada", ExerciseTask("01"), {"a.py": tmp_path / "a.py"})
     settings = Settings(0, (), Sandbox(None), replays=False)
-    grade = _grade_and_cache(job, settings, tmp_path / "cache.json", str(tmp_path)).grade
+    grade = _grade_and_cache(job, settings, tmp_path / "cache.json", tmp_path).grade
     assert max(map(len, [grade.first_difference, *(row.text for row in grade.criteria)])) < 5_000
 
 

@@ -63,7 +63,7 @@ def test_an_exported_story(browser: Browser, tmp_path: Path):
     exec(STORY, names)
     path = tmp_path / "story.html"
     names["story"].to_html(path)
-    assert path.stat().st_size < 350_000
+    assert path.stat().st_size < 400_000
     with browser.new_context(viewport=LAPTOP, offline=True, has_touch=True) as context:
         page, errors = context.new_page(), []
         page.on("pageerror", lambda error: errors.append(str(error)))

@@ -441,6 +441,10 @@ class RunState:
     def lease_event(self, position: int, event: LeaseEvent) -> None:
         self.leases.absorb(event)
 
+    @on(ev.ConfigChanged)
+    def config_changed(self, position: int, event: ev.ConfigChanged) -> None:
+        self.config = event.config
+
     @on(ev.Invoked)
     def invoked(self, position: int, event: ev.Invoked) -> None:
         self.requests.setdefault(event.client, {})[event.sequence_num] = Request(

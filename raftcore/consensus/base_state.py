@@ -1,7 +1,7 @@
 """The state that a server keeps beyond Figure 2: its clock, a step's output, and extensions.
 
 `NodeState` in state.py inherits from `BaseState`, and adds the state of Figure 2.
-The methods in the last section let the lab change a running server's clock and timeouts.
+The methods in the last section let the lab change a running server's clock and settings.
 
 A leader numbers its heartbeats in rounds, and replies repeat the number; see extensions/reads.py.
 """
@@ -249,7 +249,7 @@ class BaseState:
             self.emit(TransferEnded(self.now_ms, self.id, self.transfer_target, done=done))
             self.transfer_target = None
 
-    # ---- changes of the clock and the timeouts
+    # ---- changes of the clock and the settings
 
     def set_election_timer(self, remaining_ms: float, now_ms: float) -> None:
         """Make the election timeout end in `remaining_ms`, as if the clock had jumped.
@@ -271,17 +271,36 @@ class BaseState:
         self._scale_timeouts()
 
     def set_config(self, config: Config, now_ms: float) -> None:
-        """Use new timeouts from `now_ms` on.
+        """Use new timeouts and extensions from `now_ms` on. All servers must change at once."""
+        old_config = self.config
+        self.config = config
+        self.now_ms = now_ms
+        has_new_timeout = config.election_timeout_ms != old_config.election_timeout_ms
+        if has_new_timeout or config.heartbeat_ms != old_config.heartbeat_ms:
+            self._restart_timers(config.election_timeout_ms[0] / old_config.election_timeout_ms[0])
+        if self.leader_state and config.leader_guard and not old_config.leader_guard:
+            self._end_lease(self.leader_state)
 
-        All timers restart, and a leader sends a heartbeat at once, as after its election.
+    def _end_lease(self, leader_state: LeaderState) -> None:
+        """Let only rounds that start later give a lease (thesis 6.4.1).
+
+        Without the guard, a follower may vote for another server right after it has answered.
+        """
+        leader_state.guarded_since_ms = self.now_ms
+        if leader_state.lease_until_ms > self.now_ms:
+            leader_state.lease_until_ms = self.now_ms
+            self.emit(QuorumHeard(self.now_ms, self.id, leader_state.quorum_heard_ms, self.now_ms))
+
+    def _restart_timers(self, factor: float) -> None:
+        """Start to use the timeouts of `config`, whose shortest has changed by `factor`.
+
+        A leader sends a heartbeat at once, as after its election.
 
         Elapsed times keep their proportion to the shortest election timeout. So if all servers
         change at once, votes are still refused at least until a lease ends (thesis 6.4.1).
         """
-        factor = config.election_timeout_ms[0] / self.config.election_timeout_ms[0]
+        now_ms = self.now_ms
         self._rescale_times(now_ms, factor)
-        self.now_ms = now_ms
-        self.config = config
         self._scale_timeouts()
         if self.leader_state is None:
             self.reset_election_timer()

@@ -23,14 +23,16 @@ from raftcore.arguments.scalars import as_float, int_argument
 from raftcore.arguments.server_names import store_plain_names
 from raftcore.errors import CommandError, ConfigError, ControlError, FileError, describe_damage
 from raftcore.formats.migrations.scenarios import (
+    LAST_FILE_VERSION_OF_2_1,
     OLDEST_FILE_VERSION,
     is_file_of_1_x,
     migrate_scenario_file,
     with_former_guard,
+    with_former_snapshots,
 )
 from raftcore.vocabulary.actions import (
     ACTION_TYPES,
-    TIMING,
+    CHANGEABLE,
     Action,
     CreateServer,
     SetConfig,
@@ -219,7 +221,7 @@ class Scenario(
         changes = {}
         for action in self.actions:
             if isinstance(action, SetConfig):
-                changes.update(given_fields(action, TIMING))
+                changes.update(given_fields(check_action(action), CHANGEABLE))
         return replace(self.config, **changes) if changes else self.config
 
     # ---- files
@@ -436,6 +438,8 @@ def _read(text: bytes, name: str) -> Scenario:
         else:
             scenario = _with_default_settings(scenario, settings)
             scenario = with_former_guard(scenario, settings, header.version)
+        if header.version <= LAST_FILE_VERSION_OF_2_1:
+            scenario = with_former_snapshots(scenario)
         check_scenario(scenario)
     except (msgspec.ValidationError, ConfigError, CommandError) as error:
         raise FileError(f"{name} is a damaged scenario: {describe_damage(error)}") from None
@@ -446,7 +450,9 @@ def _with_default_settings(scenario: Scenario, listed_names: Collection[str]) ->
     """Give the settings that a handwritten file leaves out the same defaults as `Config` does."""
     if len(listed_names) == len(Config.__struct_fields__):
         # The file gives these settings, so migrations/tasks.py must not change them.
-        remembering(scenario.config, ["fast_backtracking", "leader_guard"])
+        # A guard that is off is the plain default, and still follows a switch of `pre_vote`.
+        guard_names = ["leader_guard"] if scenario.config.leader_guard else []
+        remembering(scenario.config, ["fast_backtracking", *guard_names])
         return scenario
     settings = {name: getattr(scenario.config, name) for name in listed_names}
     return replace(scenario, config=Config(**settings))
@@ -468,7 +474,7 @@ def listed_settings(text: bytes) -> Collection[str]:
 
 
 FORMAT = "raftlab scenario"
-VERSION = 6
+VERSION = 7
 
 
 class _FileHeader(Struct):

@@ -133,7 +133,8 @@ class ServerProcess:
         self._server = GuardedServer(
             server_id,
             Configuration(self._first_voters),
-            data.cluster.config.replace(bandwidth_mbps=0),  # Only simulations have a limit.
+            # Only simulations have a limit.
+            book.server_config(data.cluster.config.replace(bandwidth_mbps=0)),
             SystemRandom().random,
             called_through(recorder.call, book.of_server(server_id)),
             self._disk,

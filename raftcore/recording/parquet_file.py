@@ -32,6 +32,7 @@ from raftcore.formats.migrations.recordings import (
     advice_for_unreadable,
     migrate_recorded_scenario,
     warn_of_untyped_commands,
+    with_recorded_snapshots,
 )
 from raftcore.formats.scenario import Scenario, check_scenario, listed_settings
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
@@ -40,7 +41,7 @@ from raftcore.recording.validation import check_actions, check_names
 from raftcore.vocabulary.commands import Append, Cas
 
 FORMAT = "raftlab recording"
-VERSION = 12
+VERSION = 13
 
 _HEADER = b"raftlab"
 _CHECKSUM = b"raftlab_checksum"
@@ -201,7 +202,10 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     if header.version == OLDEST_VERSION:
         events = (event for _, event in EventRows(table).events(*UNTYPED_EVENTS))
         warn_of_untyped_commands(events, name, _effect)
-    return table, header
+    # The column `what` has the kind of each message.
+    words = {word for chunk in table.column("what").chunks for word in chunk.dictionary.to_pylist()}
+    scenario = with_recorded_snapshots(header.scenario, header.version, words)
+    return table, msgspec.structs.replace(header, scenario=scenario)
 
 
 def _effect(command: Append | Cas, old_value: str | None) -> tuple[bool, str | None]:

@@ -72,7 +72,9 @@ def test_forbidden_controls_are_disabled_and_say_why(notebook: Page):
     expect(lab.locator(f"{others}:not({forbidden})")).to_have_count(0)
     open_tab(lab, "Links")
     expect(lab.locator(".rl-matrix button").first).to_be_visible(timeout=LIMIT_MS)
-    controls = ":is(.rl-matrix, .rl-shapes, .rl-dials) :is(button, input)"
+    open_tab(lab, "Settings")
+    expect(lab.locator(".rl-dials input").first).to_be_visible(timeout=LIMIT_MS)
+    controls = ":is(.rl-matrix, .rl-shapes, .rl-settings .rl-list-body) :is(button, input)"
     expect(lab.locator(f"{controls}:not({forbidden})")).to_have_count(0)
     for name in ("workload", "faults", "recipes"):
         expect(lab.locator(f"[data-do={name}]{forbidden}")).to_have_count(1)
@@ -83,10 +85,11 @@ def test_forbidden_controls_are_disabled_and_say_why(notebook: Page):
 
 def test_the_timing_is_in_reach_and_says_why_it_stops(notebook: Page):
     lab = opened(notebook, CELL.replace("Two leaders", "Fast failover"))
-    open_tab(lab, "Links")
+    open_tab(lab, "Settings")
     timeout = lab.get_by_role("spinbutton", name="election timeout")
     expect(timeout).to_have_value("150", timeout=LIMIT_MS)
-    assert timeout.bounding_box()["y"] < lab.locator(".rl-matrix").bounding_box()["y"]
+    expect(timeout).to_be_in_viewport(ratio=0.99)
+    expect(lab.get_by_role("checkbox", name="pre-vote")).to_be_disabled()
     timeout.fill("20")
     timeout.press("Enter")
     expect(lab.locator(".rl-limit")).to_contain_text("longer than the heartbeat")

@@ -157,7 +157,7 @@ def test_the_keyboard_opens_a_panel_from_the_menu_and_goes_from_tab_to_tab(lab: 
     expect(menu).to_be_focused()
 
     lab.set_viewport_size({"width": 1920, "height": 1080})
-    expect(tabs).to_have_count(7)
+    expect(tabs).to_have_count(8)
     expect(menu).to_be_hidden()
     lab.get_by_role("tab", name="Events").focus()
     lab.keyboard.press("ArrowRight")

@@ -27,7 +27,7 @@ VALUES = {
 
 def scripted_run() -> Cluster:
     """The calls behind run.parquet, scenario.json and link.txt."""
-    cluster = Cluster(size=3, seed=7, snapshot_every=8)
+    cluster = Cluster(size=3, seed=7, snapshot_every=8, overload_protection=False)
     first_leader = cluster.run_until_elected()
     client = cluster.client()
     for key, value in VALUES.items():

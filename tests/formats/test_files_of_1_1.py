@@ -18,7 +18,7 @@ FILES = Path(__file__).parent / "written_by_1.1.0"
 
 def scripted_run() -> Cluster:
     """The calls behind run.parquet, scenario.json and link.txt."""
-    cluster = Cluster(size=3, seed=7, snapshot_every=8)
+    cluster = Cluster(size=3, seed=7, snapshot_every=8, overload_protection=False)
     first_leader = cluster.run_until_elected()
     cluster.client().set("city", "Tromsø")
     cluster.set_config(heartbeat_ms=40)

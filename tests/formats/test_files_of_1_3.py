@@ -12,6 +12,7 @@ from raftcore import Cluster, Recording, Scenario, diff
 from raftcore.course import score
 from raftcore.course.predictions.saved_answers import load_answers
 from raftcore.explain import why_no_leader
+from raftcore.formats.migrations.scenarios import with_former_snapshots
 from raftcore.trace.identity import run_digest
 
 FILES = Path(__file__).parent / "written_by_1.3.0"
@@ -77,7 +78,8 @@ def test_the_recording_has_its_local_delay_spread_clients_and_nearby_reads(run: 
 def test_the_same_seed_and_calls_give_the_recording_and_the_scenario(run: Recording) -> None:
     cluster = scripted_run()
     assert diff(cluster, run) is None
-    assert Scenario.load(FILES / "scenario.json") == cluster.scenario == run.scenario
+    assert cluster.scenario == run.scenario
+    assert Scenario.load(FILES / "scenario.json") == with_former_snapshots(run.scenario)
 
 
 def test_the_links_repeat_their_runs_with_their_delays(run: Recording) -> None:
@@ -96,5 +98,5 @@ def test_a_halt_for_lost_entries_is_repeated_and_not_blamed_on_the_disk() -> Non
 def test_the_answers_keep_their_score_and_their_runs() -> None:
     assert score(FILES / "answers.json").right == 2
     scripted_answer, student_answer = load_answers(FILES / "answers.json")
-    assert scripted_answer.scenario == scripted_run().scenario
+    assert scripted_answer.scenario == with_former_snapshots(scripted_run().scenario)
     assert student_answer.digest == run_digest(student_answer.restore().run.trace)

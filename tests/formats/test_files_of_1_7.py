@@ -8,6 +8,7 @@ from pathlib import Path
 from raftcore import Cluster, Recording, Scenario, diff
 from raftcore.course import score
 from raftcore.course.predictions.saved_answers import load_answers
+from raftcore.formats.migrations.scenarios import with_former_snapshots
 
 FILES = Path(__file__).parent / "written_by_1.7.0"
 FIRST_CLIENT_COUNT = 2
@@ -30,7 +31,8 @@ def test_the_same_seed_and_calls_give_the_recording_the_scenario_and_the_link() 
     link = (FILES / "link.txt").read_text(encoding="utf-8").strip()
     assert diff(cluster, run) is None
     assert diff(cluster, Cluster.from_url(link)) is None
-    assert Scenario.load(FILES / "scenario.json") == cluster.scenario == run.scenario
+    assert cluster.scenario == run.scenario
+    assert Scenario.load(FILES / "scenario.json") == with_former_snapshots(run.scenario)
 
 
 def test_more_clients_wait_for_the_outage_than_the_workload_started_with() -> None:
@@ -42,4 +44,4 @@ def test_more_clients_wait_for_the_outage_than_the_workload_started_with() -> No
 def test_the_answer_keeps_its_score_and_its_scenario() -> None:
     assert score(FILES / "answers.json").right == 1
     (answer,) = load_answers(FILES / "answers.json")
-    assert answer.scenario == scripted_run().scenario
+    assert answer.scenario == with_former_snapshots(scripted_run().scenario)

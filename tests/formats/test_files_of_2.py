@@ -12,6 +12,7 @@ from raftcore import Cluster, Recording, Scenario, diff
 from raftcore.course import score, verify
 from raftcore.course.predictions.saved_answers import load_answers
 from raftcore.course.student_seed import student_seed
+from raftcore.formats.migrations.scenarios import with_former_snapshots
 
 
 def run_of_2_0() -> Cluster:
@@ -64,7 +65,8 @@ def test_the_same_seed_and_calls_give_the_recording_the_scenario_and_the_link(re
     link = file_of(release, "link.txt").read_text(encoding="utf-8").strip()
     assert diff(cluster, run) is None
     assert diff(cluster, Cluster.from_url(link)) is None
-    assert Scenario.load(file_of(release, "scenario.json")) == cluster.scenario == run.scenario
+    assert cluster.scenario == run.scenario
+    assert Scenario.load(file_of(release, "scenario.json")) == with_former_snapshots(run.scenario)
 
 
 @every_release
@@ -72,7 +74,7 @@ def test_the_answer_keeps_its_score_and_its_scenario(release: str) -> None:
     file = file_of(release, "answers.json")
     assert score(file).right == 1
     (answer,) = load_answers(file)
-    assert answer.scenario == SCRIPTED_RUNS[release]().scenario
+    assert answer.scenario == with_former_snapshots(SCRIPTED_RUNS[release]().scenario)
 
 
 def test_the_leader_goes_back_one_entry_for_each_refusal() -> None:

@@ -14,6 +14,7 @@ from raftcore import Cluster, Config, Recording, Scenario, diff
 from raftcore.actions import StartWorkload
 from raftcore.course import score
 from raftcore.course.challenges import ChallengeSpec, verify
+from raftcore.formats.migrations.scenarios import with_former_snapshots
 
 FILES = Path(__file__).parent / "written_by_1.7.0" / "defaults"
 RUNS = sorted(path.stem for path in FILES.glob("*.parquet"))
@@ -60,11 +61,11 @@ def test_all_runs_are_there():
 def test_a_scenario_file_repeats_its_recording_also_after_saving_both_again(name: str, tmp_path):
     run = Recording.load(FILES / f"{name}.parquet")
     saved = Scenario.load(FILES / f"{name}.json")
-    assert saved == run.scenario
+    assert saved == with_former_snapshots(run.scenario)
     assert diff(repeat(saved, run.now_ms), run) is None
 
     run.save(tmp_path / "run.parquet")
-    assert Recording.load(tmp_path / "run.parquet").scenario == saved
+    assert Recording.load(tmp_path / "run.parquet").scenario == run.scenario
     assert Scenario.from_json(saved.to_json()) == saved
 
 
@@ -89,7 +90,7 @@ def test_a_handwritten_file_keeps_the_defaults_of_its_version():
         "config": {"reads": "lease"},
         "actions": [{"type": "StartWorkload", "at_ms": 0, "rate": 500}]}}"""
     saved = Scenario.from_json(text)
-    assert saved.config == Config(reads="lease", leader_guard=False)
+    assert saved.config == Config(reads="lease", leader_guard=False, overload_protection=False)
     assert saved.actions == (StartWorkload(0, clients=10, rate=500),)
 
 

@@ -12,6 +12,7 @@ from raftcore import PRODUCTION, Cluster, Config, Recording, Scenario, diff
 from raftcore.checks import Violation
 from raftcore.checks.monitor import check_trace
 from raftcore.errors import FileError
+from raftcore.formats.migrations.scenarios import with_former_snapshots
 from raftcore.recording.table_schemas import TABLES
 
 FILES = Path(__file__).parent / "written_by_0.3.0"
@@ -104,7 +105,9 @@ def test_files_with_a_workload_that_now_runs_differently_load_and_warn():
     with pytest.warns(UserWarning, match=r"workload\.parquet.*0\.5\.0"):
         run = Recording.load(WORKLOAD_FILES / "workload.parquet")
     with pytest.warns(UserWarning, match=r"workload\.json.*0\.5\.0"):
-        assert Scenario.load(WORKLOAD_FILES / "workload.json") == run.scenario
+        assert Scenario.load(WORKLOAD_FILES / "workload.json") == with_former_snapshots(
+            run.scenario
+        )
     assert "ok" in set(run.operations["outcome"])
 
 

@@ -95,8 +95,8 @@ TEXT = Scenario(size=3, seed=7, actions=ACTIONS).to_json()
             TEXT.replace('"raftlab scenario"', '"raftlab recording"'),
             "has the format 'raftlab recording'",
         ),
-        (TEXT.replace('"version": 6', '"version": 7'), "version 6"),
-        (TEXT.replace('"version": 6', '"version": 1'), "release 0.3.0"),
+        (TEXT.replace('"version": 7', '"version": 8'), "version 7"),
+        (TEXT.replace('"version": 7', '"version": 1'), "release 0.3.0"),
         (
             TEXT.replace('"seed": 7', '"seed": "x"'),
             "damaged scenario: Expected `int`, got `str` - at `$.scenario.seed`",

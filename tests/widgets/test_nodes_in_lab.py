@@ -40,12 +40,12 @@ from widgets.views.commands.command_bar import CommandBar
 from widgets.views.drawer.drawer import checks_note
 from widgets.views.event_feed.event_feed import LONGEST_LINE, EventFeed
 from widgets.views.lab_svg import lab_svg
-from widgets.views.links.links_panel import LinksPanel
 from widgets.views.log.log_grid import log_state
 from widgets.views.messages.messages_panel import MessagesPanel
 from widgets.views.narration.sentences import narrate
 from widgets.views.ring.ring import flight, ring_state
 from widgets.views.sessions.sessions import Sessions
+from widgets.views.settings.settings_panel import SettingsPanel
 from widgets.views.stores.kv_table import KvTable
 
 
@@ -287,8 +287,8 @@ def test_the_lab_and_the_page_show_the_error_that_has_ended_a_run():
 
 
 def test_the_timeouts_of_a_cluster_with_a_node_are_shown_as_fixed():
-    assert LinksPanel().view_state(frame_of(eventful(PlainRaft)))["timing"]["has_fixed_timeouts"]
-    assert not LinksPanel().view_state(frame_of(Cluster(size=3)))["timing"]["has_fixed_timeouts"]
+    assert SettingsPanel().view_state(frame_of(eventful(PlainRaft)))["timing"]["has_fixed_timeouts"]
+    assert not SettingsPanel().view_state(frame_of(Cluster(size=3)))["timing"]["has_fixed_timeouts"]
 
 
 # ---- checks

@@ -30,7 +30,9 @@ class Answer {
     this.answer = html("span");
     const label = { "aria-label": "Close the answer", class: "rl-plain" };
     const close = button("", { ...label, onclick: () => this.close() }, icon("close"));
-    this.parts = [html("p", { role: "status" }, this.question, " ", this.answer), close];
+    this.offer = button("", { "data-do": "what-if", onclick: () => this.takeOffer() });
+    const text = html("p", { role: "status" }, this.question, " ", this.answer, this.offer);
+    this.parts = [text, close];
     this.popover = html("div", { class: "rl-popover rl-why", popover: "auto" });
     this.popover.addEventListener("beforetoggle", (/** @type {any} */ { newState }) =>
       this.togglePopover(newState === "open"),
@@ -81,6 +83,7 @@ class Answer {
     this.close();
     setAttributes(this.question, { text: "" });
     setAttributes(this.answer, { text: "…" });
+    setAttributes(this.offer, { hidden: true });
     const grid = gridFor(this.root);
     if (grid) {
       this.column.append(...this.parts);
@@ -95,12 +98,22 @@ class Answer {
   }
 
   update = () => {
-    const { question, answer } = this.model.get("answer");
+    const { question, answer, offer } = this.model.get("answer");
     if (!answer || !(this.isPopoverOpen || this.column.parentElement)) return;
     setAttributes(this.question, { text: question });
     setAttributes(this.answer, { text: answer });
+    setAttributes(this.offer, { text: offer, hidden: !offer });
     this.reposition();
   };
+
+  takeOffer() {
+    this.model.send({ type: "TakeOffer" });
+    // The answer and an open panel have the place of the second run.
+    /** @type {HTMLElement | null | undefined} */
+    const closePanel = this.root.closest(".rl-lab")?.querySelector("[data-do=close-panel]");
+    closePanel?.click();
+    this.close();
+  }
 
   close() {
     if (this.isPopoverOpen) this.popover.hidePopover();

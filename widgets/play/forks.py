@@ -69,6 +69,7 @@ class ForkBuilder:
         cluster: The fork. It starts at a savepoint, and is complete once `advance` returns True.
         pending_action: The command to execute in the complete fork, if any.
         undone: For an Undo, the gesture that the fork leaves out.
+        is_what_if: Whether the lab plays as soon as the fork is complete.
         click: The click that began the fork; None if a user's code did.
     """
 
@@ -78,12 +79,15 @@ class ForkBuilder:
         at_ms: float,
         pending_action: ClusterCommand | None = None,
         undone: GestureActions | None = None,
+        *,
+        is_what_if: bool = False,
     ) -> None:
         require_no_cell_since_click()  # don't begin a replay that the playhead would refuse
         self.origin = origin
         self.at_ms = at_ms
         self.pending_action = pending_action
         self.undone = undone
+        self.is_what_if = is_what_if
         self.click = current_click()
         omitted_positions = undone.positions if undone else ()
         self.cluster = origin.adapter.begin_fork(at_ms, omitted_positions)
@@ -188,6 +192,13 @@ class Forks:
         else:
             self.builder = ForkBuilder(moment.branch, moment.at_ms)
         self._pending_before_fork = pending
+        self.pending = None
+
+    def begin_what_if(self, moment: RunMoment, change: ClusterCommand) -> None:
+        """Begin a fork that takes this change, and then plays. Raises ControlError."""
+        self.require_none()
+        self.builder = ForkBuilder(moment.branch, moment.at_ms, change, is_what_if=True)
+        self._pending_before_fork = self.pending
         self.pending = None
 
     def begin_undo(self, moments: tuple[RunMoment, ...], setup: Sequence[Action]) -> None:

@@ -12,9 +12,11 @@ from raftcore._support.reprs import short_repr
 from raftcore.errors import ControlError
 from raftcore.recipes import RECIPES
 from raftcore.trace.run import Run
+from raftcore.vocabulary.wording import counted
 from widgets.play import commands, share
 from widgets.play.failure_moment import opening_ms
 from widgets.play.frame import ClipboardText
+from widgets.play.opening import skip_to_first_election
 from widgets.play.player import Player
 from widgets.play.running_cell import Click, acting_for
 from widgets.play.speed import DEFAULT_SPEED
@@ -106,6 +108,16 @@ def open_recipe(player: Player, name: str) -> None:
             f"there is no recipe {short_repr(name)}; choose from {', '.join(RECIPES)}"
         )
     show_from_start(player, recipe.cluster(), recipe.name)
+
+
+def start_new_run(player: Player, size: int) -> None:
+    """Play a new run with the settings at the moment shown. Raises RaftLabError."""
+    moment = player.playhead.moments[0]
+    cluster = moment.branch.adapter.start_again(size, moment.view.config)
+    require_drawable(cluster)
+    skip_to_first_election(cluster)
+    show_from_start(player, cluster, counted(size, "server"))
+    player.play()
 
 
 def show_from_start(player: Player, cluster: Cluster, name: str) -> None:
@@ -215,6 +227,9 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.OpenRecipe: lambda player, command: open_recipe(player, command.name),
     commands.StopComparing: lambda player, _: player.playhead.stop_comparing(),
     commands.ForkRun: lambda player, _: player.fork(),
+    commands.WhatIf: lambda player, command: player.what_if(command.change),
+    commands.TakeOffer: lambda player, _: player.take_offer(),
+    commands.NewRun: lambda player, command: start_new_run(player, command.size),
     commands.Undo: lambda player, _: player.undo(),
     commands.AskToDelete: lambda player, command: player.ask_to_delete(command.run),
     commands.DeleteRun: lambda player, command: player.delete_run(command.run),

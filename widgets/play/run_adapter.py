@@ -17,7 +17,7 @@ from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.api.codegen import as_code, as_test
-from raftcore.cluster.api.forks import begin_fork
+from raftcore.cluster.api.forks import begin_fork, start_again
 from raftcore.cluster.api.shared_run import SharedRun, shared_run_of
 from raftcore.cluster.control.run_control import control_of
 from raftcore.cluster.engine.requests import RequestedAction, scenario_requests
@@ -27,7 +27,16 @@ from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
 from raftcore.user_code.common.rule_code import ProgramSources
-from raftcore.vocabulary.actions import Action, CreateServer, StartWorkload, Submit
+from raftcore.vocabulary.actions import (
+    CHANGEABLE,
+    Action,
+    CreateServer,
+    SetConfig,
+    StartWorkload,
+    Submit,
+    given_fields,
+)
+from raftcore.vocabulary.config import Config
 from widgets.play.commands import (
     AddServer,
     ClusterCommand,
@@ -159,6 +168,10 @@ class RunAdapter:
         ]
         return Cluster.from_scenario(select_actions(scenario, positions))
 
+    def start_again(self, size: int, config: Config) -> Cluster:
+        """A new run with this one's seed and code. Raises what `begin_fork` raises."""
+        return start_again(self._source or self.begin_fork(0.0), size, config)
+
     def as_code(self, at_ms: float) -> str:
         """Python for a notebook cell that repeats the run up to `at_ms`."""
         return as_code(
@@ -256,6 +269,8 @@ class ClusterAdapter(RunAdapter):
                 control_of(cluster).act_now(changed_membership(cluster.view.configuration, command))
             case SubmitText():
                 self._submit(command)
+            case SetConfig():  # Unlike the bare action, the call lets dependent settings follow.
+                cluster.set_config(**given_fields(command, CHANGEABLE))
             case TakeActions():
                 now_ms = cluster.now_ms
                 for action in command.actions:

@@ -278,11 +278,22 @@ def timing_text(timing: Config | actions.SetConfig) -> str:
     return ", ".join(parts)
 
 
+def change_text(action: actions.SetConfig) -> str:
+    """All settings that an action changes, in words.
+
+    >>> change_text(actions.SetConfig(0.0, loss=0.1, check_quorum=True))
+    '10 % of messages lost, check-quorum on'
+    """
+    return ", ".join(filter(None, [timing_text(action), *actions.switch_texts(action)]))
+
+
 def action_text(action: actions.Action) -> str:
     """An action in the imperative, such as "crash S1"."""
     match action:
         case actions.Submit():
             return f"{action.client} {command_text(action.command)}"
+        case actions.SetConfig() if actions.switch_texts(action):
+            return f"change the settings: {change_text(action)}"
         case actions.SetConfig():
             return f"change the timing: {timing_text(action)}"
         case _:

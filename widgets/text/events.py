@@ -12,6 +12,7 @@ from raftcore.explain.refusal import reason_text
 from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
+from raftcore.vocabulary.actions import EXTENSION_NAMES
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.known import Known
@@ -136,6 +137,11 @@ def message_rescheduled(event: events.MessageRescheduled) -> str:
         "is held" if event.deliver_at_ms == inf else f"now arrives at {event.deliver_at_ms:,.0f} ms"
     )
     return f"{event.source} → {event.target} {predicate}: {message_text(event.message)}"
+
+
+def config_changed(event: events.ConfigChanged) -> str:
+    names = [label for name, label in EXTENSION_NAMES.items() if getattr(event.config, name)]
+    return f"timing: {timing_text(event.config)}; extensions: {', '.join(names) or 'none'}"
 
 
 def link_changed(event: events.LinkChanged) -> str:
@@ -334,7 +340,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.MessageRescheduled: ("messages", message_rescheduled),
     events.MessageDropped: ("messages", message_dropped),
     events.LinkChanged: ("faults", link_changed),
-    events.ConfigChanged: ("faults", lambda e: f"timing: {timing_text(e.config)}"),
+    events.ConfigChanged: ("faults", config_changed),
     events.Acted: ("faults", lambda e: f"action: {action_text(e.action)}"),
     events.ClientPrinted: (PRINTED, lambda e: f"{e.client} prints: {printable(clip(e.text))}"),
     events.ProgramFailed: ("clients", lambda e: f"the program {e.name} of {e.client} {e.sentence}"),

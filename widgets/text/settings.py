@@ -6,6 +6,7 @@ from functools import lru_cache
 from msgspec.structs import asdict
 
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import EXTENSION_NAMES
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import FIGURE_2, SIMULATED_ONLY, Config
 from raftcore.vocabulary.known import Known
@@ -14,7 +15,7 @@ from widgets.text.format import span
 PAPER_CONFIGS = (FIGURE_2, Config())
 """The paper has Raft without and with snapshots (§7) and sessions (§8)."""
 
-SPELLINGS = {"pre_vote": "pre-vote", "check_quorum": "check-quorum", "no_op": "no-op"}
+SPELLINGS = EXTENSION_NAMES | {"no_op": "no-op"}
 UNITS = {"ms": " ms", "mbps": " Mbit/s"}
 TIMING = {"election_timeout_ms", "heartbeat_ms", *SIMULATED_ONLY}
 

@@ -27,6 +27,7 @@ STYLE_SHEETS = {
     "timeline": ["views/timeline/timeline.css"],
     "event_feed": ["js/list_panel.css", "views/event_feed/event_feed.css"],
     "links_panel": ["js/list_panel.css", "views/links/links_panel.css"],
+    "settings_panel": ["js/list_panel.css", "views/settings/settings_panel.css"],
     "messages_panel": ["js/list_panel.css", "views/messages/messages_panel.css"],
     "sessions": ["js/list_panel.css", "views/sessions/sessions.css"],
     "space_time_panel": ["views/space_time/space_time_panel.css"],

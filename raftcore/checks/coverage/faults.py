@@ -8,6 +8,7 @@ from math import inf
 
 from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import TIMING, SetConfig, given_fields
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.reasons import Reason
 
@@ -98,10 +99,10 @@ def clock_rate_changed(run: CoverageState, event: ev.ClockRateChanged) -> bool:
     return True
 
 
-@situation(ev.ConfigChanged)
-def timing_changed(run: CoverageState, event: ev.ConfigChanged) -> bool:
+@situation(ev.Acted)
+def timing_changed(run: CoverageState, event: ev.Acted) -> bool:
     """The timeouts of all servers change, or the delay or loss of all links."""
-    return True
+    return type(event.action) is SetConfig and bool(given_fields(event.action, TIMING))
 
 
 def _track_disk(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> DiskState | None:

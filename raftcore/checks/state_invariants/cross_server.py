@@ -146,11 +146,14 @@ class LeaseExcludesElection(StateInvariant):
 def lease_end_ms(me: NodeState, leader_state: LeaderState) -> float:
     """When this leader's lease would end if it counted every heartbeat reply that it has.
 
-    Each round that a quorum has answered gives a lease from the time when the round was sent.
+    Each round that a quorum has answered gives a lease from the time when the round was sent, if
+    the leader guard was on by then.
     """
     quorum_round = quorum_index(me.configuration, leader_state.answered)
     confirmed_send_times = [
-        sent_ms for number, sent_ms in leader_state.sent if number <= quorum_round
+        sent_ms
+        for number, sent_ms in leader_state.sent
+        if number <= quorum_round and sent_ms > leader_state.guarded_since_ms
     ]
     return max(
         [leader_state.lease_until_ms, *(sent_ms + me.lease_ms for sent_ms in confirmed_send_times)]

@@ -33,7 +33,7 @@ from raftcore.errors import (
 from raftcore.statemachine.command_text import parse_action, parse_commands
 from raftcore.user_code.applications.client_programs import AnyPrograms, name_programs
 from raftcore.vocabulary import actions
-from raftcore.vocabulary.actions import TIMING, Action, check_action
+from raftcore.vocabulary.actions import CHANGEABLE, Action, check_action
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import takes_settings
@@ -485,36 +485,58 @@ class ActionMethods(StateProperties):
         heartbeat_ms: float | None = None,
         delay_ms: float | tuple[float, float] | None = None,
         loss: float | None = None,
+        pre_vote: bool | None = None,
+        check_quorum: bool | None = None,
+        leader_guard: bool | None = None,
+        fast_backtracking: bool | None = None,
+        snapshot_every: int | None = None,
         **fixed: object,
     ) -> None:
-        """Change the timing of the whole cluster. Settings that you omit stay as they are.
+        """Change the timing of the whole cluster, or switch Raft's extensions on and off.
 
-        If the timeouts change, all timers restart and the leader sends a heartbeat. The new delay
-        and loss also apply after `heal`.
+        Settings that you omit stay as they are, except that `leader_guard` follows `pre_vote` as
+        in `Config`. If the timeouts change, all timers restart and the leader sends a heartbeat.
+        The new delay and loss also apply after `heal`.
 
         Args:
             election_timeout_ms: The shortest and the longest election timeout.
             heartbeat_ms: The interval between a leader's heartbeats.
             delay_ms: The delay on every link: one number, or (shortest, longest).
             loss: The probability that a message is lost, on every link.
+            pre_vote: Whether a server asks if it would win before it starts a new term.
+            check_quorum: Whether a leader steps down when no majority answers it.
+            leader_guard: Whether a server that hears a leader refuses votes. Only heartbeats that
+                are sent after it was turned on give a lease.
+            fast_backtracking: Whether a refused leader skips a whole conflicting term.
+            snapshot_every: The number of entries between snapshots, or 0 for snapshots only on
+                request. A server checks it when it next applies an entry.
             **fixed: The other settings of `Config` can't change in a run; pass them to `Cluster`.
 
         Raises:
             ConfigError: A setting can't change, or the result would not be a valid `Config`.
-            ControlError: The timeouts would change, and a server runs your own Raft.
+            ControlError: Lease reads rely on `leader_guard`, or more than the delay and the loss
+                would change while a server runs your own Raft.
         """
         if fixed:
             keywords = ", ".join(f"{name}={short_repr(value)}" for name, value in fixed.items())
             raise ConfigError(
                 f"{', '.join(fixed)} can't change during a run; start with Cluster({keywords}). "
-                f"These can change: {', '.join(TIMING)}"
+                f"These can change: {', '.join(CHANGEABLE)}"
             )
         changes = without_none(
             election_timeout_ms=election_timeout_ms,
             heartbeat_ms=heartbeat_ms,
             delay_ms=delay_ms,
             loss=loss,
+            pre_vote=pre_vote,
+            check_quorum=check_quorum,
+            leader_guard=leader_guard,
+            fast_backtracking=fast_backtracking,
+            snapshot_every=snapshot_every,
         )
+        if pre_vote is not None and leader_guard is None:
+            # The action names the guard, since a file does not know whether the user gave it.
+            changes["leader_guard"] = self.config.replace(pre_vote=pre_vote).leader_guard
         self._act_now(actions.SetConfig(0.0, **changes))
 
     # ---- single messages

@@ -11,12 +11,12 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any, TypeAlias
 
-from msgspec import NODEFAULT
-from msgspec.structs import fields
+from msgspec import NODEFAULT, UNSET, json
+from msgspec.structs import fields, replace
 
 from raftcore.cluster.api.servers import ClusterState, ServerState
 from raftcore.cluster.clients.client_calls import result_of
-from raftcore.cluster.state.lease_reads import lacks_lease
+from raftcore.cluster.state.lease_reads import lacks_lease, workload_lacks_lease
 from raftcore.formats.scenario import Scenario
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
@@ -33,7 +33,7 @@ from raftcore.user_code.common.rule_code import (
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action, method_name
 from raftcore.vocabulary.commands import Cas, Command, Delete, ReadMode, Set
-from raftcore.vocabulary.config import changed_settings
+from raftcore.vocabulary.config import Config, changed_settings
 from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS
 from raftcore.vocabulary.events import Completed, outcome_of
 
@@ -120,16 +120,20 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
         or any(rule.rule not in (SERVER_CLASS, NODE) for rule in scenario.rules)
     )
     has_rulebook = rules_code(scenario.rules, rule_names).startswith("Rulebook(")
+    is_replayed = _has_refused_workload(scenario)
     is_used = {
-        "Config": bool(changed_settings),
+        "Config": bool(changed_settings) and not is_replayed,
+        "Scenario": is_replayed,
         "Rulebook": has_rulebook,
         "Rules": uses_rules_class,
     }
     imported_names = sorted([*names, *(name for name in is_used if is_used[name])])
     if imported_names:
         yield f"from raftcore import {', '.join(imported_names)}"
-    if any(_needs_bare_action(action, scenario) for action in scenario.actions):
-        yield "from raftcore.actions import Submit"
+    bare_kinds = {type(scenario.actions[position]) for position in _bare_positions(scenario)}
+    if bare_kinds and not is_replayed:
+        kind_names = sorted(kind.__name__ for kind in bare_kinds)
+        yield f"from raftcore.actions import {', '.join(kind_names)}"
     yield from dict.fromkeys(map(rule_names.definition, custom_rules))
     functions = [*(command.source for command in scenario.commands), *scenario.invariants]
     yield from dict.fromkeys(map(rule_names.function_definition, functions))
@@ -150,13 +154,20 @@ def _run_lines(
     """
     variables = _operation_variables(operation_positions)
     checks = ['checks="full"'] if state_invariants else []
+    if _has_refused_workload(scenario):
+        yield from _replay_lines(scenario, now_ms, rule_names, checks)
+        return
     yield f"cluster = Cluster({', '.join([*cluster_arguments(scenario, rule_names), *checks])})"
+    bare_positions = _bare_positions(scenario)
     clock_ms = 0.0
     for position, action in enumerate(scenario.actions):
         if action.at_ms > clock_ms:
             clock_ms = action.at_ms
             yield f"cluster.run_to({clock_ms!r})"
-        call = f"cluster.{_action_call(action, scenario, rule_names)}"
+        if position in bare_positions:
+            call = f"cluster.{_act_call(action)}"
+        else:
+            call = f"cluster.{_action_call(action, rule_names)}"
         if position in refused:
             yield f"with suppress({refused[position].__name__}):  # not possible with correct rules"
             yield INDENT + call
@@ -167,6 +178,20 @@ def _run_lines(
     # In a network without delays, many events may follow the last action at the same time.
     if now_ms > clock_ms or scenario.actions:
         yield f"cluster.run_to({now_ms!r})"
+
+
+def _replay_lines(
+    scenario: Scenario, now_ms: float, rule_names: RuleNames, checks: list[str]
+) -> Iterator[str]:
+    """Lines that repeat the scenario as a whole, for a run that calls can't make."""
+    arguments = ["scenario", *_code_arguments(scenario, rule_names), *checks]
+    if scenario.programs:
+        programs = (f"{name!r}: {rule_names.of_program(name)}" for name in scenario.programs)
+        arguments.append(f"workload={{{', '.join(programs)}}}")
+    yield "# start_workload would refuse the lease reads of this run, which has no leader guard."
+    yield f"scenario = Scenario.from_json({json.format(scenario.to_json(), indent=0)!r})"
+    yield f"cluster = Cluster.from_scenario({', '.join(arguments)})"
+    yield f"cluster.run_to({now_ms!r})"
 
 
 def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str]:
@@ -180,6 +205,11 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
         yield f"logs={scenario.logs}"
     if scenario.term:
         yield f"term={scenario.term}"
+    yield from _code_arguments(scenario, rule_names)
+
+
+def _code_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str]:
+    """The arguments of Cluster that pass the user's own code."""
     rules = rules_code(scenario.rules, rule_names)
     if rules:
         yield f"rules={rules}"
@@ -222,13 +252,13 @@ def _value(value: object) -> str:
     return repr(value.value if isinstance(value, ReadMode) else value)
 
 
-def _action_call(action: Action, scenario: Scenario, rule_names: RuleNames) -> str:
+def _action_call(action: Action, rule_names: RuleNames) -> str:
     """The Cluster method call for this action, with optional fields passed by keyword."""
     method = method_name(type(action))
     if isinstance(action, act.Partition):
         return f"{method}({', '.join(repr(list(group)) for group in action.groups)})"
     if isinstance(action, act.Submit):
-        return _act_call(action) if _needs_bare_action(action, scenario) else _submit_call(action)
+        return _submit_call(action)
     if isinstance(action, act.StartWorkload) and action.programs:
         programs = ", ".join(map(rule_names.of_program, action.programs))
         settings = act.given_fields(action, ("clients", "sticky_reads"))
@@ -243,12 +273,38 @@ def _action_call(action: Action, scenario: Scenario, rule_names: RuleNames) -> s
     return f"{method}({', '.join(arguments)})"
 
 
-def _needs_bare_action(action: Action, scenario: Scenario) -> bool:
-    """Whether `Cluster.submit` may refuse this action, which a hunt has taken on purpose."""
-    return isinstance(action, act.Submit) and lacks_lease(action.command, scenario.config)
+def _with_configs(scenario: Scenario) -> Iterator[tuple[Action, Config]]:
+    """Each action, with a Config that has the `reads` and the `leader_guard` in force."""
+    config = Config(reads=scenario.config.reads, leader_guard=scenario.config.leader_guard)
+    for action in scenario.actions:
+        yield action, config
+        if isinstance(action, act.SetConfig) and action.leader_guard is not UNSET:
+            config = replace(config, leader_guard=action.leader_guard)
 
 
-def _act_call(action: act.Submit) -> str:
+def _has_refused_workload(scenario: Scenario) -> bool:
+    """Whether a workload makes lease reads without a guard, as files from before 2.0.0 can."""
+    has_node = any(rule.rule == NODE for rule in scenario.rules)  # It reads in its own way.
+    pairs = _with_configs(scenario)
+    return not has_node and any(workload_lacks_lease(action, config) for action, config in pairs)
+
+
+def _bare_positions(scenario: Scenario) -> set[int]:
+    """The positions of the actions that their own method would refuse or change."""
+    positions = set()
+    for position, (action, config) in enumerate(_with_configs(scenario)):
+        match action:
+            case act.Submit() if lacks_lease(action.command, config):  # A hunt does so on purpose.
+                positions.add(position)
+            case act.SetConfig(pre_vote=False) if action.leader_guard is UNSET:
+                positions.add(position)
+    return positions
+
+
+def _act_call(action: Action) -> str:
+    if not isinstance(action, act.Submit):
+        settings = act.given_fields(action, act.CHANGEABLE)
+        return f"act(SetConfig({action.at_ms!r}, {_keywords(settings)}))"
     arguments = [action.at_ms, action.client, format_command(action.command), action.through]
     return f"act(Submit({', '.join(map(repr, arguments))}))"
 
@@ -359,10 +415,11 @@ def _latest_operations(scenario: Scenario, view: ClusterView) -> dict[int, Compl
     for client in view.pending:
         operations[positions[client, counts[client]]] = None
     # `Cluster.act` returns no operation.
+    bare_positions = _bare_positions(scenario)
     return {
         position: answer
         for position, answer in operations.items()
-        if not _needs_bare_action(scenario.actions[position], scenario)
+        if position not in bare_positions
     }
 
 

@@ -25,6 +25,7 @@ from raftcore.formats.scenario import Scenario
 from raftcore.trace.handle import fixed_run
 from raftcore.user_code.determinism import different_past_message, nondeterministic_node
 from raftcore.user_code.rulebook import Rulebook
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.times import precise_time
 from raftcore.vocabulary.validation import check_time
 
@@ -91,6 +92,14 @@ def begin_fork(
         forks = [*live_targets(simulation.relations.forks), simulation_of(fork)]
         simulation.relations.forks = [weakref.ref(run) for run in forks]
     return fork
+
+
+def start_again(cluster: Cluster, size: int, config: Config) -> Cluster:
+    """A new run with the cluster's seed and first rules, and empty logs. Raises RaftLabError."""
+    simulation = simulation_of(cluster)
+    return type(cluster)(
+        size, cluster.scenario.seed, config, simulation.initial_rules, checks=cluster.checks
+    )
 
 
 def complete_fork(fork: ClusterHandle, parent: Cluster) -> None:

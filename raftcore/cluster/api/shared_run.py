@@ -39,7 +39,7 @@ from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.validation import check_time
 
-VERSION = 3
+VERSION = 4
 
 MAX_JSON_BYTES = 1 << 20
 """The maximum size of a link's JSON in bytes, which is about 10,000 actions."""

@@ -29,8 +29,9 @@ from raftcore.formats.scenario import MAX_SERVERS
 from raftcore.server import Server
 from raftcore.trace.faults import all_groups, largest_group
 from raftcore.vocabulary import actions as act
-from raftcore.vocabulary.actions import changed_config, given_fields
+from raftcore.vocabulary.actions import SWITCHES, TIMEOUTS, changed_config, given_fields
 from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, ServerId, is_client_name
+from raftcore.vocabulary.config import differ_in
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import (
     ClockRateChanged,
@@ -264,11 +265,13 @@ def apply_heal(world: SimWorld, action: act.Heal) -> None:
 @applies(act.SetConfig)
 def apply_set_config(world: SimWorld, action: act.SetConfig) -> None:
     config = changed_config(world.config, action)
-    # Apart from the network's delay and loss, the action can change only timeouts.
-    with_old_network = replace(config, delay_ms=world.config.delay_ms, loss=world.config.loss)
-    changes_timeouts = with_old_network != world.config
-    if changes_timeouts:
+    if differ_in(SWITCHES, config, world.config):
+        world.require_built_in("switch its extensions while it runs")
+    if differ_in(TIMEOUTS, config, world.config):
         world.require_built_in("change its timeouts while it runs")
+    loses_guard = world.config.leader_guard and not config.leader_guard
+    if loses_guard and (objection := act.why_guard_stays(config, world.workload)):
+        raise ControlError(objection)
     world.emit_action(action)
     if world.emit:
         world.emit(ConfigChanged(world.now_ms, config))
@@ -332,6 +335,7 @@ def apply_start_workload(world: SimWorld, action: act.StartWorkload) -> None:
     if world.stop_workload:
         world.stop_workload()
     world.programs = []
+    world.workload = action
     workload_type = ProgramWorkload if action.programs else Workload
     submit = partial(_submit, world, action)
     world.stop_workload = workload_type(world, action, submit).stop
@@ -344,6 +348,7 @@ def apply_stop_workload(world: SimWorld, action: act.StopWorkload) -> None:
     world.emit_action(action)
     world.stop_workload()
     world.stop_workload = None
+    world.workload = None
     world.stop_totals = world.totals
 
 

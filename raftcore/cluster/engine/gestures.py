@@ -16,7 +16,7 @@ from msgspec import UNSET, Struct, field
 from msgspec.structs import replace
 
 from raftcore.vocabulary import actions as act
-from raftcore.vocabulary.actions import TIMING, Action, given_fields
+from raftcore.vocabulary.actions import CHANGEABLE, EXTENSION_NAMES, Action, given_fields
 from raftcore.vocabulary.commands import Cas
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.link_state import Link
@@ -106,8 +106,8 @@ def slider_setting(action: Action) -> tuple[str, ...] | None:
     ('S1', 'S2', 'loss')
     """
     if type(action) is act.SetConfig:
-        names = given_fields(action, TIMING)
-        return (*names,) if len(names) == 1 else None
+        names = given_fields(action, CHANGEABLE)
+        return (*names,) if len(names) == 1 and names.keys().isdisjoint(EXTENSION_NAMES) else None
     if type(action) is act.SetLink and action.up is UNSET:
         names = given_fields(action, Link.__struct_fields__)
         return (action.source, action.target, *names) if len(names) == 1 else None

@@ -18,6 +18,13 @@ def lacks_lease(command: Command, config: Config) -> bool:
     return is_lease_read and not config.leader_guard
 
 
+def workload_lacks_lease(action: Action, config: Config) -> bool:
+    """Like `lacks_lease`, for an action that may start a workload."""
+    if not isinstance(action, StartWorkload) or action.programs:
+        return False
+    return ReadMode.LEASE in read_modes(action, config) and not config.leader_guard
+
+
 def check_leases_of_command(world: SimWorld, command: Command) -> None:
     """Raise ConfigError if this is a lease read, and there are no leases."""
     if lacks_lease(command, world.config):
@@ -26,9 +33,7 @@ def check_leases_of_command(world: SimWorld, command: Command) -> None:
 
 def check_leases_of_workload(world: SimWorld, action: Action) -> None:
     """Raise ConfigError if this starts a workload with lease reads, and there are no leases."""
-    if not isinstance(action, StartWorkload) or action.programs:
-        return
-    if ReadMode.LEASE in read_modes(action, world.config):
+    if workload_lacks_lease(action, world.config):
         _require_leases(world)
 
 
@@ -39,5 +44,5 @@ def _require_leases(world: SimWorld) -> None:
     raise ConfigError(
         "this cluster has no leases, so a lease read would only be a ReadIndex read. Leases need "
         "leader stickiness (thesis 6.4.1): start with Cluster(leader_guard=True) or "
-        "Cluster(config=PRODUCTION), or read in another mode"
+        "Cluster(config=PRODUCTION), call set_config(leader_guard=True), or read in another mode"
     )

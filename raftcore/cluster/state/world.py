@@ -61,7 +61,7 @@ from raftcore.vocabulary.basic_types import (
     is_client_name,
 )
 from raftcore.vocabulary.commands import Call
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import Config, differ_in
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import (
     LOG_TOO_SHORT,
@@ -139,6 +139,7 @@ class SimWorld:
         "trace",
         "uplinks",
         "warm_up_totals",
+        "workload",
         "workload_commands",
         "workload_keys",
         "workload_term",
@@ -191,6 +192,8 @@ class SimWorld:
         self._draws: dict[ServerId, Callable[[], float]] = {}
         """The source of each server's random timeouts, which continues across restarts."""
         self._streams: dict[str, Random] = {}
+        self.workload: act.StartWorkload | None = None
+        """The action that has started the running workload; None if there is none."""
         self.stop_workload: Callable[[], None] | None = None
         """Stops the running workload; None if there is none."""
         self.stop_nemesis: Callable[[], None] | None = None
@@ -355,7 +358,7 @@ class SimWorld:
             name,
             # Every log has the initial configuration at index 0, even on servers created later.
             self._initial_configuration,
-            self.config,
+            self.rules.server_config(self.config),
             self._draws[name],
             self._rules_of(name),
             disk or self.disks[name],
@@ -486,9 +489,7 @@ class SimWorld:
         self._healthy_disk = DiskState(config.sync_ms)
         for client in self.clients.values():
             client.config = config
-        has_new_timeout = config.election_timeout_ms != old_config.election_timeout_ms
-        has_new_heartbeat = config.heartbeat_ms != old_config.heartbeat_ms
-        if has_new_timeout or has_new_heartbeat:
+        if differ_in((*act.TIMEOUTS, *act.SWITCHES), config, old_config):
             for server in self.servers.values():
                 server.set_config(config)
 

@@ -120,7 +120,8 @@ def extend_lease(me: NodeState, leader_state: LeaderState, heard_ms: float) -> N
     little shorter than that, because their clocks may run faster than this server's.
     """
     leader_state.quorum_heard_ms = heard_ms
-    leader_state.lease_until_ms = heard_ms + me.lease_ms
+    is_guarded = heard_ms > leader_state.guarded_since_ms
+    leader_state.lease_until_ms = heard_ms + (me.lease_ms if is_guarded else 0.0)
     me.emit(QuorumHeard(me.now_ms, me.id, heard_ms, leader_state.lease_until_ms))
 
 

@@ -20,6 +20,7 @@ from raftcore.course.challenges.challenge import (
     ChallengeSpec,
     GoalMissed,
     Start,
+    is_switch,
     name_action,
 )
 from raftcore.formats.migrations.scenarios import without_any_pins
@@ -190,7 +191,7 @@ class Attempt:
         is_by_student = self._counter.absorb(action)
         if not is_by_student:
             return judgement
-        if not isinstance(action, challenge.allowed):
+        if not challenge.allows(action):
             return refuse(action, judgement)
         action_count = self._counter.count
         if not challenge.is_within_budget(action_count):
@@ -225,7 +226,8 @@ def _error_text(error: Exception, at_ms: float) -> str:
 
 def refuse(action: Action, judgement: Judgement) -> Judgement:
     """The judgement when an action is not allowed, which ends the attempt."""
-    text = f"Not allowed here: {name_action(type(action))}. Undo it, or start again."
+    name = "switch Raft's extensions" if is_switch(action) else name_action(type(action))
+    text = f"Not allowed here: {name}. Undo it, or start again."
     return replace(judgement, text=text, over=True)
 
 

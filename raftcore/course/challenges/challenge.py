@@ -24,6 +24,7 @@ from raftcore.formats.migrations.scenarios import without_pins
 from raftcore.formats.scenario import Scenario
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
+    SWITCHES,
     Action,
     ChangeMembership,
     DelayMessage,
@@ -44,6 +45,7 @@ from raftcore.vocabulary.actions import (
     TakeSnapshot,
     TransferLeadership,
     Wipe,
+    given_fields,
     method_name,
 )
 from raftcore.vocabulary.basic_types import ServerId
@@ -84,7 +86,7 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             returns a generator that receives each event with the view after its step.
         name: The title, and the key in CHALLENGES for a challenge that is listed there.
         allowed: The types of action that the student may use. Any other ends the attempt. By
-            default, all.
+            default, all. `SetConfig` may change only the timing, and not Raft's extensions.
         budget: The maximum number of actions. By default there is none.
         par: The number of actions in the model solution. Each further one costs a point. By
             default, every solution gets all points.
@@ -165,6 +167,10 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             return f"{self.teaches.removesuffix('.')} ({self.section})."
         return self.teaches or self.section
 
+    def allows(self, action: Action) -> bool:
+        """Whether a student may take this action. Switching an extension is never allowed."""
+        return isinstance(action, self.allowed) and not is_switch(action)
+
     def is_within_budget(self, used: int) -> bool:
         """Whether a student may use this number of actions."""
         return self.budget is None or used <= self.budget
@@ -190,7 +196,7 @@ ACTION_NAMES: Mapping[type[Action], str] = {
     Resume: "Resume server",
     TransferLeadership: "Make leader",
     SetLink: "Cut or change a link",
-    SetConfig: "change the Timing (under Panels, Links)",
+    SetConfig: "change the Timing (under Panels, Settings)",
     SetTimers: "Align or Spread the timers (click a server, More …, Clock)",
     SetClockRate: "change a Clock (under More …)",
     SetDisk: "change a Disk (under More …)",
@@ -207,6 +213,10 @@ ACTION_NAMES: Mapping[type[Action], str] = {
     DelayMessage: "Delay a message",
 }
 """The words with a capital letter are the labels of the lab's controls."""
+
+
+def is_switch(action: Action) -> bool:
+    return isinstance(action, SetConfig) and bool(given_fields(action, SWITCHES))
 
 
 def name_action(kind: type[Action]) -> str:

@@ -179,7 +179,7 @@ TIMING = (
         hints=(
             "Most of the time passes before anybody notices the crash.",
             (
-                "The panel Links has sliders for the election timeout, its spread, and the "
+                "The panel Settings has sliders for the election timeout, its spread, and the "
                 "latency of the network."
             ),
             (
@@ -199,7 +199,7 @@ TIMING = (
         name="Endless elections",
         goal=(
             "Get ten terms in a row without a leader by changing only the timing, in "
-            "the panel Links."
+            "the panel Settings."
         ),
         start=lambda seed: cluster_with_leader(
             seed, config=Config(check_quorum=True, leader_guard=True)
@@ -212,7 +212,7 @@ TIMING = (
             "A candidate must get its votes before its next election timeout.",
             "Either the timeouts are too short, or the messages are too slow.",
             (
-                "Set the latency to 200 ms in the panel Links: a vote then comes back after 400 "
+                "Set the latency to 200 ms in the panel Settings: a vote then comes back after 400 "
                 "ms, and election timeouts expire within 300."
             ),
         ),
@@ -241,7 +241,7 @@ TIMING = (
                 "all of them are lost."
             ),
             (
-                "Set the election timeout to 1000 ms with the slider in the panel Links. Then "
+                "Set the election timeout to 1000 ms with the slider in the panel Settings. Then "
                 "send a command."
             ),
         ),

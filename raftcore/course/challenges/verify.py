@@ -122,7 +122,7 @@ def _digest_before(run: Run, end_ms: float) -> str:
 def _first_forbidden_position(spec: ChallengeSpec, scenario: Scenario, start: int) -> int | None:
     """The position of the first action from `start` on that the challenge does not allow."""
     for position in range(start, len(scenario.actions)):
-        if not isinstance(scenario.actions[position], spec.allowed):
+        if not spec.allows(scenario.actions[position]):
             return position
     return None
 

@@ -1,6 +1,7 @@
 """Saves a student's answers to a file, and scores them by replaying each one's scenario."""
 
 import json
+from collections.abc import Callable
 from pathlib import Path
 
 import msgspec
@@ -26,14 +27,18 @@ from raftcore.errors import (
     RaftLabError,
     describe_damage,
 )
-from raftcore.formats.migrations.scenarios import migrate_answered_scenario, without_any_pins
+from raftcore.formats.migrations.scenarios import (
+    migrate_answered_scenario,
+    repeating_snapshots,
+    without_any_pins,
+)
 from raftcore.formats.migrations.tasks import config_as_saved, situation_as_saved
 from raftcore.formats.scenario import Scenario, ScenarioHolder, check_scenario
 from raftcore.trace.identity import run_digest
 from raftcore.user_code.common.timeout import limited
 
 FORMAT = "raftlab predictions"
-VERSION = 3
+VERSION = 4
 FILE_NAME = "predictions.json"
 """The name of the file, in the folder of the notebook."""
 
@@ -88,7 +93,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         return self.at_ms == prediction.at_ms or is_same_cell
 
     def _has_scenario(self, scenario: Scenario) -> bool:
-        return without_any_pins(self.scenario) == without_any_pins(scenario)
+        return _comparable(self.scenario) == _comparable(scenario)
 
     def has_situation(self, prediction: Prediction) -> bool:
         """Whether this answer is about the same run and moment as `prediction`."""
@@ -96,8 +101,11 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
 
     def as_asked(self, cluster: Cluster | None = None, student: str | None = None) -> Prediction:
         """The question about a cluster or for a student, as the release of this answer asked it."""
+        return self._as_saved(lambda: Prediction(self.question, cluster, student=student))
+
+    def _as_saved(self, ask: Callable[[], Prediction]) -> Prediction:
         return situation_as_saved(
-            lambda: Prediction(self.question, cluster, student=student),
+            ask,
             lambda prediction: self.has_situation(prediction) and not self.why_outdated(prediction),
             self.scenario.config,
         )
@@ -142,7 +150,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
                 )
         else:
             repeat = limited(self._repeat_run, REPEAT_LIMIT_S, "the run up to the question")
-            prediction = self.as_asked(repeat())
+            prediction = self._as_saved(lambda: Prediction(self.question, repeat()))
         self.commit_to(prediction)
         return prediction
 
@@ -150,6 +158,12 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         cluster = Cluster.from_scenario(self.scenario)
         cluster.run_to(self.at_ms)
         return cluster
+
+
+def _comparable(scenario: Scenario) -> Scenario:
+    """The scenario as it is with or without the settings that a migration may have added."""
+    config = repeating_snapshots(scenario.config)
+    return without_any_pins(msgspec.structs.replace(scenario, config=config))
 
 
 class AnswerFile(Struct, kw_only=True):

@@ -12,6 +12,7 @@ A migration sets the settings that repeat the saved run. Only tasks.py changes h
 | 2.0 dev | 11        | 4             | 2       | 2    |
 | 2.0.0   | 12        | 5             | 3       | 3    |
 | 2.1.0   | 12        | 6             | 3       | 3    |
+| 2.2.0   | 13        | 7             | 4       | 4    |
 
 Earlier files don't list `fast_backtracking`. Its default is what all their runs did.
 

@@ -7,13 +7,18 @@ from typing import TYPE_CHECKING
 from msgspec import msgpack
 from msgspec.structs import asdict, replace
 
-from raftcore.formats.migrations.scenarios import SETTINGS_OF_1_0, with_workloads_of_1_x
+from raftcore.formats.migrations.scenarios import (
+    SETTINGS_OF_1_0,
+    with_former_snapshots,
+    with_workloads_of_1_x,
+)
 from raftcore.vocabulary.events import ConfigChanged, Event
 
 if TYPE_CHECKING:
     from raftcore.formats.scenario import Scenario
 
 VERSION_OF_1_X = 1
+_LAST_VERSION_OF_2_1 = 3
 
 CODE_FIELD = "edited"
 """Links of release 0.3.0 carried code in this field."""
@@ -23,6 +28,8 @@ def migrate_linked_scenario(
     scenario: "Scenario", listed_settings: Collection[str], version: int
 ) -> "Scenario":
     """Migrate the scenario in a link of this version, which lists these settings."""
+    if version <= _LAST_VERSION_OF_2_1:
+        scenario = with_former_snapshots(scenario)
     if version > VERSION_OF_1_X:
         return scenario
     # Release 1.1.0 had no overload protection. Later ones list it beside a limited bandwidth.

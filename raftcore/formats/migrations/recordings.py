@@ -10,6 +10,7 @@ from raftcore._support.natural_order import sorted_naturally
 from raftcore._support.reprs import short_repr
 from raftcore.formats.migrations.scenarios import (
     migrate_from_1_x,
+    repeating_snapshots,
     warn_of_other_replay,
     warn_of_random_clients,
 )
@@ -31,6 +32,7 @@ _LAST_RANDOM_CLIENT_VERSION = 9
 """Up to this version, workloads also chose clients that were busy."""
 
 _LAST_VERSION_OF_1_X = 10
+_LAST_VERSION_OF_2_1 = 12
 
 _READ_BY_0_3_0 = range(3, 8)
 """The versions that release 0.3.0 reads. No release wrote an earlier one."""
@@ -65,6 +67,15 @@ def migrate_recorded_scenario(
     if scenario.config.regions and not json.decode(header_json, type=_OldHeader).spreads_clients:
         return _with_clients_in_first_region(scenario)
     return scenario
+
+
+def with_recorded_snapshots(
+    scenario: "Scenario", version: int, message_kinds: Collection[str]
+) -> "Scenario":
+    """Make leaders send snapshots as up to 2.1.0, if the recording is that old and has any."""
+    if version > _LAST_VERSION_OF_2_1 or scenario.live or "InstallSnapshot" not in message_kinds:
+        return scenario
+    return replace(scenario, config=repeating_snapshots(scenario.config))
 
 
 def _with_clients_in_first_region(scenario: "Scenario") -> "Scenario":

@@ -2,15 +2,23 @@
 
 import re
 import warnings
+from collections import Counter
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING
 
 from msgspec import UNSET
 from msgspec.structs import replace
 
-from raftcore.vocabulary.actions import Action, StartWorkload, Submit, read_modes
+from raftcore.vocabulary.actions import (
+    Action,
+    StartNemesis,
+    StartWorkload,
+    Submit,
+    TakeSnapshot,
+    read_modes,
+)
 from raftcore.vocabulary.commands import Command, ReadMode, written_key
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import Config, with_changes
 from raftcore.vocabulary.regions import LOCAL_DELAY_MS
 
 if TYPE_CHECKING:
@@ -21,7 +29,13 @@ OLDEST_FILE_VERSION = 2
 
 _LAST_FILE_VERSION_OF_1_X = 3
 _FILE_VERSION_OF_2_0 = 5
+LAST_FILE_VERSION_OF_2_1 = 6
 _ANSWERS_VERSION_OF_1_X = 1
+_LAST_ANSWERS_VERSION_OF_2_1 = 3
+
+_FEW_COMMANDS = 14
+_FEW_ENTRIES = 100
+"""Such initial logs, and this many commands with all their retries, need no snapshot by default."""
 
 PINNED_SETTINGS = frozenset({"overload_protection", "shares_keys", "sticky_reads"})
 """The settings that migrations set. The saved events lack them, so only their effects count."""
@@ -68,9 +82,47 @@ def migrate_answered_scenario(
     scenario: "Scenario", listed_settings: Collection[str], version: int
 ) -> "Scenario":
     """Migrate the scenario of an answer in a file of this version."""
-    if version > _ANSWERS_VERSION_OF_1_X:
+    if version <= _ANSWERS_VERSION_OF_1_X:
+        scenario = migrate_from_1_x(scenario, listed_settings)
+    if version <= _LAST_ANSWERS_VERSION_OF_2_1:
+        scenario = with_former_snapshots(scenario)
+    return scenario
+
+
+def with_former_snapshots(scenario: "Scenario") -> "Scenario":
+    """Make its leaders send snapshots as up to 2.1.0, if the run may have any."""
+    if not _may_take_snapshots(scenario):
         return scenario
-    return migrate_from_1_x(scenario, listed_settings)
+    return replace(scenario, config=repeating_snapshots(scenario.config))
+
+
+def repeating_snapshots(config: Config) -> Config:
+    """The Config with which every heartbeat repeats a small snapshot, as up to 2.1.0.
+
+    Without a limit on bandwidth, `overload_protection` had no effect then. With one, it is the same
+    today.
+    """
+    if config.bandwidth_mbps:
+        return config
+    return with_changes(config, {"overload_protection": False}, ())
+
+
+def _may_take_snapshots(scenario: "Scenario") -> bool:
+    config = scenario.config
+    kinds = Counter(map(type, scenario.actions))
+    if kinds[TakeSnapshot]:
+        return True
+    if config.snapshot_every == 0:
+        return False
+    default = Config()
+    retries_more = config.client_limit_ms / config.client_retry_ms > (
+        default.client_limit_ms / default.client_retry_ms
+    )
+    has_many_commands = kinds[Submit] > (0 if retries_more else _FEW_COMMANDS)
+    has_long_logs = any(len(log.split()) > _FEW_ENTRIES for log in scenario.logs.values())
+    keeps_writing = kinds[StartWorkload] + kinds[StartNemesis] > 0
+    is_early = config.snapshot_every < default.snapshot_every
+    return is_early or has_many_commands or has_long_logs or keeps_writing
 
 
 def migrate_from_1_x(scenario: "Scenario", listed_settings: Collection[str]) -> "Scenario":

@@ -1,7 +1,9 @@
-"""Makes the situation of a question or a challenge again as 2.0.0 and earlier releases made it.
+"""Makes the situation of a question or a challenge again as an earlier release made it.
 
 Saved work counts only if the task's code makes its situation from the student's seed. Code can't be
-migrated like a file. So if it makes another situation today, it runs once more, in the former way:
+migrated like a file. So if it makes another situation today, it runs again in the former ways.
+
+Up to 2.1.0, every heartbeat repeated a small snapshot. Up to 2.0.0, these differed too:
 
 - `FIGURE_2` has fast backtracking, and `pre_vote` does not turn on `leader_guard`.
 - `followers` leaves out a candidate that has lost.
@@ -12,10 +14,12 @@ from collections.abc import Callable
 from contextlib import suppress
 from contextvars import ContextVar
 
+from raftcore.formats.migrations.scenarios import repeating_snapshots
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import Config
 
 _SAVED_CONFIG = ContextVar[Config | None]("saved_config", default=None)
+_REPEATS_SNAPSHOTS = ContextVar("repeats_snapshots", default=False)
 
 
 def situation_as_saved[Situation](
@@ -24,10 +28,20 @@ def situation_as_saved[Situation](
     """What `make` gives or raises today, unless only its former result fits the saved work."""
 
     def former() -> Situation | None:
-        # A task that was written since may fail in the former way. Then it has no former result.
-        with suppress(Exception), _SAVED_CONFIG.set(saved_config):
-            situation = make()
-            return situation if fits(situation) else None
+        for repeats_snapshots, config in (
+            (True, None),
+            (False, saved_config),
+            (True, saved_config),
+        ):
+            # A task that was written since may fail in a former way. Then it has no such result.
+            with (
+                suppress(Exception),
+                _REPEATS_SNAPSHOTS.set(repeats_snapshots),
+                _SAVED_CONFIG.set(config),
+            ):
+                situation = make()
+                if fits(situation):
+                    return situation
         return None
 
     try:
@@ -40,12 +54,14 @@ def situation_as_saved[Situation](
 
 
 def is_former_task() -> bool:
-    """Whether the caller runs within `situation_as_saved`, in the former way."""
+    """Whether the caller runs within `situation_as_saved`, in the way of 2.0.0."""
     return _SAVED_CONFIG.get() is not None
 
 
 def config_for_new_cluster(config: Config) -> Config:
     """The config itself, except in a former task."""
+    if _REPEATS_SNAPSHOTS.get():
+        config = repeating_snapshots(config)
     saved_config = _SAVED_CONFIG.get()
     return config_as_saved(config, saved_config) if saved_config else config
 

@@ -33,6 +33,7 @@ from raftcore.fuzz.liveness.repeated_snapshot import find_repeated_snapshot
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.actions import TIMING, FlipBit
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.config import differ_in
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.quorum import groups_without_majority
 
@@ -54,7 +55,7 @@ def has_faults(cluster: Cluster) -> bool:
     """Whether `heal_all` has anything to repair."""
     view = cluster.view
     config = cluster.config
-    if config != cluster.scenario.config or view.held_ms:
+    if differ_in(TIMING, config, cluster.scenario.config) or view.held_ms:
         return True
     if any(link != config.healthy_link for link in view.links.values()):
         return True
@@ -68,9 +69,9 @@ def has_faults(cluster: Cluster) -> bool:
 
 
 def heal_all(cluster: Cluster) -> None:
-    """Restore the initial Config, repair all disks, clocks and links, and start all servers."""
+    """Restore the initial timing, repair all disks, clocks and links, and start all servers."""
     initial = cluster.scenario.config
-    if cluster.config != initial:
+    if differ_in(TIMING, cluster.config, initial):
         cluster.set_config(**{name: getattr(initial, name) for name in TIMING})
     for server in cluster.view.servers.values():
         if server.disk is not None:

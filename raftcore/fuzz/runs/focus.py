@@ -25,6 +25,9 @@ LEADER_PROTECTIONS = ("pre_vote", "check_quorum", "leader_guard")
 ENDINGS = ("partial_partitions", *RECOVERIES)
 """Kinds of faults that come last, in a healed cluster."""
 
+DRAWN_KINDS = tuple(kind for kind in FaultMix.__struct_fields__ if kind != "switches")
+"""RandomRun decides about switches itself, since that depends on whether it was given a Config."""
+
 CUSTOM_SHARE = 0.85
 """The share of runs that focus on a part with a custom rule.
 
@@ -130,7 +133,7 @@ def draw_focused(
     custom_rules: Collection[str],
     excluded: Collection[str],
     focus_names: Collection[str] = FOCUSES,
-    kinds: Collection[str] = FaultMix.__struct_fields__,
+    kinds: Collection[str] = DRAWN_KINDS,
 ) -> tuple[int, Config, FaultMix]:
     """Draw the size, Config and faults of a run that focuses on one or two parts of Raft.
 

@@ -27,15 +27,18 @@ from raftcore.fuzz.runs.recovery_faults import RecoveryFaults
 from raftcore.fuzz.runs.split_brain_nemesis import SplitBrainNemesis
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.actions import StartWorkload
+from raftcore.vocabulary.actions import EXTENSION_NAMES, SWITCHES, StartWorkload
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.commands import VERBS, Command, Get, ReadMode
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import Config, differ_in
 from raftcore.vocabulary.regions import placed_servers
 from raftcore.vocabulary.timing import broadcast_ms
 
 STEPS_PER_RUN = 60
 """Random actions in one run."""
+
+SWITCHING_SHARE = 1 / 8
+"""The share of runs that switch extensions, among those whose Config and faults are drawn."""
 
 RandomAction = Callable[[], object]
 
@@ -45,7 +48,7 @@ USE_EXTENSIONS = ("membership", "transfers", "snapshots", "reads", "split_brains
 Split brains change the membership too.
 """
 
-BUILT_IN_ONLY = ("membership", "transfers", "split_brains", "timing", *RECOVERIES)
+BUILT_IN_ONLY = ("membership", "transfers", "split_brains", "timing", "switches", *RECOVERIES)
 """Kinds of faults that a cluster with another Raft refuses, or need not tolerate."""
 
 
@@ -94,6 +97,9 @@ class RandomRun(FaultInjector):
         # then has to exist. The key None stands for all servers.
         named_numbers = [int(name[1:]) for name in (*rulebook.nodes, *rulebook.commands) if name]
         drawn_size = max([drawn_size, min_size, *named_numbers])
+        may_switch = config is None and "switches" not in excluded_faults
+        if may_switch and Random(f"random run {seed} switches").random() < SWITCHING_SHARE:
+            drawn_mix = replace(drawn_mix, switches=3)
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
         # Some faults need new entries, but only the programs may change the store. A read through
@@ -162,17 +168,25 @@ class RandomRun(FaultInjector):
         """
         mix = self._mix
         scenario = self.cluster.scenario
+        if mix.partial_partitions or any(getattr(mix, kind) for kind in RECOVERIES):
+            self._restore_extensions()  # These faults were drawn to suit the first Config.
         random = Random(f"random run {scenario.seed} last faults")
         last_faults = RecoveryFaults(self.cluster, random, self.requests)
         if last_faults.end_run(mix):
             return
         is_interrupted = last_faults.random.random() < 0.4
-        if mix.partial_partitions and guarantees_leader(scenario.config):
+        if mix.partial_partitions and guarantees_leader(self.cluster.config):
             if mix.membership and is_interrupted:
                 last_faults.stall_joint_configuration()
             keep_one_quorum_connected(self.cluster, self.random)
         elif mix.snapshots and mix.crashes and is_interrupted:
             last_faults.restart_during_snapshot()
+
+    def _restore_extensions(self) -> None:
+        initial = self.cluster.scenario.config
+        if differ_in(SWITCHES, initial, self.cluster.config):
+            with suppress(ControlError):  # The guard must stay on for lease reads.
+                self.cluster.set_config(**{name: getattr(initial, name) for name in SWITCHES})
 
     # ---- actions
 
@@ -229,6 +243,7 @@ class RandomRun(FaultInjector):
             ],
             "timers": [self._set_timers] * 3,
             "split_brains": [nemesis.hold_competing_elections, nemesis.overlap_membership_changes],
+            "switches": [self._switch_extension] * 2,
         }
         return [
             action
@@ -330,6 +345,15 @@ class RandomRun(FaultInjector):
             delay_ms=random.choice([config.delay_ms, (0, 5), (20, 80)]),
             loss=random.choice([0, 0, 0.1]),
         )
+
+    def _switch_extension(self) -> None:
+        name = self.random.choice(SWITCHES)
+        value: Any
+        if name in EXTENSION_NAMES:
+            value = not getattr(self.cluster.config, name)
+        else:
+            value = self.random.choice([0, 3, 10])
+        self.cluster.set_config(**{name: value})
 
     def _flood_leader_with_reads(self) -> None:
         self.flood_with_reads(self.any_leader(), self.random.choice([4, 8, 16]))

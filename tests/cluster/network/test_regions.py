@@ -29,7 +29,7 @@ from raftcore.explain import why_no_leader, why_pending
 from raftcore.fuzz import hunt
 from raftcore.study import under_load
 from raftcore.vocabulary.regions import region_of
-from widgets.views.links.timing import timing_requirement_text
+from widgets.views.settings.timing import timing_requirement_text
 
 REGIONS = {"us": ["S1"], "eu": ["S2", "C1"], "asia": ["S3"]}
 ROUND_TRIPS_MS = {("us", "eu"): 70, ("us", "asia"): 150, ("eu", "asia"): 210}

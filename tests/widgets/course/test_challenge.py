@@ -113,7 +113,7 @@ def test_it_names_the_fewest_points_that_its_limit_allows(name: str, points: int
 def test_what_is_allowed_is_named_as_its_control_is() -> None:
     scripts = Path(widgets.__file__).parent.glob("[tv]*/**/*.js")  # in text and views
     source = "".join(script.read_text(encoding="utf-8") for script in scripts)
-    first_words = {*re.findall(r'"([A-Z][a-z]+)[" ]', source), "Links"}
+    first_words = {*re.findall(r'"([A-Z][a-z]+)[" ]', source), "Settings"}
     for kind in {kind for challenge in CHALLENGES.values() for kind in challenge.allowed}:
         labels = set(re.findall("[A-Z][a-z]+", name_action(kind)))
         assert labels

@@ -264,3 +264,10 @@ def test_a_sweep_names_the_points_at_which_no_run_has_a_value() -> None:
 def test_the_axis_of_a_share_shows_percentages_and_nothing_below_zero():
     axis = sweep(TABLE, "size", "split").layout.yaxis
     assert (axis.tickformat, axis.rangemode) == ("~%", "nonnegative")
+
+
+@pytest.mark.parametrize("measures", [["waited_ms"], ["waited_ms", "split"]])
+def test_the_axes_of_a_sweep_name_the_parameter_and_every_measure(measures):
+    layout = sweep(TABLE, "size", measures).layout
+    assert layout.xaxis.title.text == "size"
+    assert layout.yaxis.title.text.split("<br>") == measures

@@ -1,1 +1,1 @@
-"""The panel for links and timing."""
+"""The links panel."""

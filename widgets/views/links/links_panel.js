@@ -1,5 +1,5 @@
-// The links panel: a matrix of all links, the settings of the direction selected in it, buttons
-// that reshape the whole network, and the timing dials.
+// The links panel: a matrix of all links, the settings of the direction selected in it, and
+// buttons that reshape the whole network.
 //
 // A link has two directions, each with its own settings. A shape is a preset for all links, such as
 // a star around one server.
@@ -8,7 +8,6 @@ import { button, html, icon, reconcile, setAttributes, setAvailability } from ".
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { refusal } from "../ring/server_controls.js";
-import { makeDials } from "./dials.js";
 import { makeLinkNumbers, sendChange } from "./link_numbers.js";
 import { allLinks, makeLegend, makeMatrix } from "./matrix.js";
 import { SHAPE_ACTIONS } from "./network_shapes.js";
@@ -30,7 +29,6 @@ class LinksPanel {
       setUp: (links, up, description) => this.setUp(links, up, description),
     });
     this.numbers = makeNumbersCard(send, () => this.toggle(null));
-    this.dials = makeDials(send);
     // This selects the server that a shape is built around. Its value "" stands for the leader.
     this.server = html("select", { "aria-label": LINKS.server, title: LINKS.server });
     this.shapes = this.makeShapes();
@@ -44,9 +42,8 @@ class LinksPanel {
       this.numbers.node,
       this.distances,
     );
-    this.timing = html("section", {}, html("h4", {}, LINKS.timing), this.dials.node);
     root.classList.add("rl-list-panel");
-    root.append(html("div", { class: "rl-list-body" }, matrix, this.shapes, this.timing));
+    root.append(html("div", { class: "rl-list-body" }, matrix, this.shapes));
     root.addEventListener("keydown", (event) => {
       if (event.key === "Escape" && this.openDirection) this.toggle(null);
     });
@@ -81,9 +78,9 @@ class LinksPanel {
 
   /** @param {keyof typeof SHAPES} name */
   shapeCommand(name) {
-    const { servers, leader, timing } = this.state;
+    const { servers, leader, healthy_delay_ms } = this.state;
     const chosen = this.server.value || leader || servers[0];
-    const actions = SHAPE_ACTIONS[name]({ servers, chosen, healthy_delay_ms: timing.delay_ms });
+    const actions = SHAPE_ACTIONS[name]({ servers, chosen, healthy_delay_ms });
     return /** @type {const} */ ({ type: "TakeActions", actions, what: shapeText(name, chosen) });
   }
 
@@ -133,10 +130,6 @@ class LinksPanel {
       for (const node of this.matrix.node.querySelectorAll("button"))
         setAvailability(node, linkRefusal, "");
     this.numbers.update(this.openDirection ? links.get(this.openDirection) : undefined);
-    const timingRefusal = refusal(state, "SetConfig");
-    this.dials.update(state.timing, timingRefusal);
-    // Where the timing is all that may be changed, it must not be below the fold.
-    this.timing.classList.toggle("rl-first", !timingRefusal && linkRefusal !== "");
     this.updateShapes();
     setAttributes(this.distances, {
       text: [LINKS.distance, ...state.distances].join("\n"),

@@ -46,7 +46,6 @@ export const LINKS = {
   matrix: "links between servers",
   legend: "Rows send, columns receive.",
   signs: { up: "·", cut: "/", faulty: "~" },
-  timing: "Timing",
   distance: "Distance adds to a link's delay.",
   shapesTitle: "Shapes",
   open: "Click to change it.",
@@ -57,35 +56,6 @@ export const LINKS = {
   cut: "Cut it",
   restore: "Restore it",
   close: "Close the numbers",
-};
-
-export const DIALS = {
-  group: "timing of the whole cluster",
-  latency: { label: "latency", about: "The shortest delay of each link, apart from any distance." },
-  jitter: { label: "jitter", about: "How much longer than that it may take, at random." },
-  loss: { label: "loss", about: "Share of messages that each link loses." },
-  timeout: {
-    label: "election timeout",
-    about: "After at least this time without a leader, a follower tries to be elected (§5.2).",
-  },
-  spread: {
-    label: "its spread",
-    about:
-      "Each server adds a random part of this to its timeout, " +
-      "so that votes are rarely split (§5.2).",
-  },
-  heartbeat: {
-    label: "heartbeat",
-    about:
-      "How often a leader sends AppendEntries. It must be shorter than the election " +
-      "timeout (§5.2).",
-  },
-};
-
-/** Why a dial stops short of the value that was chosen. @type {Record<string, string>} */
-export const DIAL_LIMITS = {
-  timeout: "The election timeout must be longer than the heartbeat. Shorten the heartbeat first.",
-  heartbeat: "The heartbeat must be at least 1 ms, and shorter than the election timeout.",
 };
 
 /** @param {keyof typeof SHAPES} name @param {string} server */

@@ -18,7 +18,7 @@ from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
-from widgets.text.commands import action_text, command_text, timing_text
+from widgets.text.commands import action_text, change_text, command_text
 from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_change, link_fault_texts
 from widgets.text.format import clip
 from widgets.text.messages import message_name
@@ -245,19 +245,29 @@ def _links_changed(
     return Narration(f"{text.removesuffix(': ')}. §5.5")
 
 
+SETTING_SECTIONS = dict.fromkeys(actions.TIMING, "§5.6") | {
+    "pre_vote": "Thesis 9.6",
+    "check_quorum": "Thesis 6.2",
+    "leader_guard": "Thesis 4.2.3",
+    "fast_backtracking": "§5.3",
+    "snapshot_every": "§7",
+}
+
+
 def _submitted(action: actions.Submit, context: EventContext) -> Narration:
     """Narrate a command that waits because its client is busy."""
     text = f"{action.client} will {command_text(action.command)} after its current command. §8"
     return Narration(text, (action.client,))
 
 
-def _timing_changed(action: actions.SetConfig, context: EventContext) -> Narration:
-    text = f"From now on: {timing_text(action)}."
+def _settings_changed(action: actions.SetConfig, context: EventContext) -> Narration:
+    text = f"From now on: {change_text(action)}."
     if any(isinstance(event, events.Acted) for event in context.moment.events[1:]):
         text += " A link with a setting of its own keeps it."
     if action.delay_ms and context.after.config.round_trips_ms:
         text += " Between regions, the distance is added."
-    return Narration(f"{text} §5.6")
+    sections = [SETTING_SECTIONS[name] for name in actions.given_fields(action, actions.CHANGEABLE)]
+    return Narration(f"{text} {sections[0] if sections else '§5.6'}")
 
 
 def _timers_set(action: actions.SetTimers, context: EventContext) -> Narration:
@@ -361,7 +371,7 @@ ACTIONS: dict[type, Callable[[Any, EventContext], Narration]] = {
     actions.Isolate: _isolated,
     actions.Heal: _healed,
     actions.SetLink: _link_changed,
-    actions.SetConfig: _timing_changed,
+    actions.SetConfig: _settings_changed,
     actions.SetTimers: _timers_set,
     actions.Submit: _submitted,
     actions.TimeOut: _timed_out,

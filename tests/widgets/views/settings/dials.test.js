@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DIAL_FIELDS } from "../../../../widgets/views/links/dials.js";
+import { DIAL_FIELDS } from "../../../../widgets/views/settings/dials.js";
 
 const TIMING = {
   delay_ms: [10, 20],

@@ -4,7 +4,7 @@ import { html, setAttributes, setAvailability } from "../../js/nodes.js";
 import { REFUSALS } from "../ring/menu_texts.js";
 import { DIAL_LIMITS, DIALS } from "./texts.js";
 
-/** @import { Send } from "../../js/runtime.js" */
+/** @typedef {(fields: object) => void} ChangeTiming */
 /**
  * `read` gets the dial's value from the timing. `change` gives the configuration fields to set for
  * a new value; both ends of a range move together.
@@ -78,7 +78,7 @@ export const DIAL_FIELDS = {
 
 /**
  * A slider, and a box for the same number.
- * @param {keyof typeof DIAL_FIELDS} name @param {Send} send
+ * @param {keyof typeof DIAL_FIELDS} name @param {ChangeTiming} send
  * @param {HTMLElement} limit Says why the latest number was not taken as it is.
  */
 function makeDial(name, send, limit) {
@@ -105,7 +105,7 @@ function makeDial(name, send, limit) {
   function change(input) {
     if (!input.reportValidity()) return;
     const fields = dial.change(input.valueAsNumber, timing);
-    send({ type: "SetConfig", ...fields });
+    send(fields);
     const isStopped = dial.read({ ...timing, ...fields }) !== input.valueAsNumber;
     setAttributes(limit, { text: isStopped ? (DIAL_LIMITS[name] ?? "") : "" });
     if (limit.textContent) limit.scrollIntoView({ block: "nearest" });
@@ -131,7 +131,7 @@ function makeDial(name, send, limit) {
   return { node, update };
 }
 
-/** @param {Send} send */
+/** @param {ChangeTiming} send */
 export function makeDials(send) {
   /** @type {TimingState} */
   let timing;

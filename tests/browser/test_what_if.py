@@ -24,7 +24,7 @@ def expect_both_runs_to_play(lab: Page, name: str) -> None:
 
 def test_the_answer_to_why_offers_the_fork(notebook: Page):
     lab = opened(notebook, DEAF_LEADER)
-    lab.get_by_role("button", name="Why?").first.click()
+    button(lab, "why-leader").click()
     button(lab, "what-if").filter(has_text="check-quorum").click(timeout=LIMIT_MS)
     expect_both_runs_to_play(lab, "check-quorum on")
 

@@ -264,6 +264,10 @@ class Reader(Student):
         match button:
             case "Heal":
                 self.click("Heal")
+            case "Why no majority?":
+                self.click("AskAboutLeader")
+            case "What if":
+                self.take_offer()
             case "Add server":
                 self.click("AddServer", voter=True)
             case "Deliver":

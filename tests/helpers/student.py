@@ -117,6 +117,15 @@ class Student:
         if command == "NextNotable":
             assert not self._player.confirmation, "this step finds nothing"
 
+    def take_offer(self) -> None:
+        """Wait for the offer in the answer to Why?, and click it. The lab then plays."""
+        self._player.publish()
+        while self._player._open_trial:
+            self._player._advance_trial()
+        self.click("TakeOffer")
+        while self._player._forks.builder:
+            self._player._advance_fork()
+
     def step_until(self, is_seen: Callable[[], object]) -> list[str]:
         """Click › until this is true. Returns the sentence of each step."""
         sentences = []

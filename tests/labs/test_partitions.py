@@ -80,29 +80,29 @@ def test_leaders_keep_changing_unless_the_link_leads_to_s5(link: str):
     assert (leaders(cluster) == earlier_leaders) == ("S5" in link)
 
 
-def test_a_leader_that_hears_nobody_blocks_figure_2_but_not_check_quorum():
+def test_a_leader_that_hears_nobody_blocks_figure_2():
     cluster = cluster_of(LAB, 3)
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
     assert cluster.view.pending
     assert [entry.command for entry in cluster.view.servers["S2"].log].count(Set("x", "1")) > 8
     assert [entry.command for entry in cluster.view.servers["S1"].log].count(Set("x", "1")) == 8
-    cluster = cluster_of(LAB, 4)
-    cluster.run_for(2_000)
-    assert len(leaders(cluster)) == 2
-    assert not cluster.view.pending
 
 
 def test_the_blockade_lasts_while_the_lab_plays():
     reader = Reader(LAB, "wait a few seconds", slice_ms=20)
-    assert reader.follow() == [Mentions("S2 leads term 1 … can't commit")]
+    assert reader.follow("**Play**") == [Mentions("S2 leads term 1 … can't commit")]
     assert list(reader.view.pending) == ["C1"]
 
 
-def test_the_steps_tell_why_check_quorum_ends_the_blockade():
-    sentences = Reader(LAB, "until there is a new leader").follow()
-    assert Mentions("No majority … S2 … election timeout … steps down") in sentences
-    assert sentences[-1] == Mentions("leads term 2")
+def test_the_offered_fork_ends_the_blockade_with_check_quorum():
+    reader = Reader(LAB, "wait a few seconds", slice_ms=20)
+    reader.follow()
+    assert reader.view.config.check_quorum
+    reader.play_for(950)
+    assert list(reader.leaders.values()) == [2]
+    assert not reader.view.pending
+    assert not reader.violated
 
 
 def test_the_steps_tell_how_a_broken_link_deposes_two_leaders():
@@ -122,20 +122,20 @@ def test_with_pre_vote_the_terms_stay():
 
 
 def test_a_leader_that_hears_nobody_blocks_a_plain_cluster_too():
-    cluster = run_cell(experiment(LAB, 3).replace(", config=FIGURE_2", ""))
+    cluster = run_cell(experiment(LAB, 3).replace("config=FIGURE_2,", ""))
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
     assert cluster.view.pending
 
 
 def test_a_broken_link_deposes_leaders_until_the_server_between_leads():
-    cluster = cluster_of(LAB, 5)
+    cluster = cluster_of(LAB, 4)
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2", "S1", "S3"]
     lost = cluster.recording.elections[lambda table: table["winner"].isna()]
     # S3 refuses, and S1 steps down
     assert list(zip(lost["term"], lost["candidates"], strict=True)) == [(3, "S2")]
-    cluster = cluster_of(LAB, 6)
+    cluster = cluster_of(LAB, 5)
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
     assert {server.term for server in cluster.servers.values()} == {1}

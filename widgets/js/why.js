@@ -30,7 +30,8 @@ class Answer {
     this.answer = html("span");
     const label = { "aria-label": "Close the answer", class: "rl-plain" };
     const close = button("", { ...label, onclick: () => this.close() }, icon("close"));
-    this.offer = button("", { "data-do": "what-if", onclick: () => this.takeOffer() });
+    const onclick = () => this.takeOffer();
+    this.offer = button("", { class: "rl-main", "data-do": "what-if", onclick });
     const text = html("p", { role: "status" }, this.question, " ", this.answer, this.offer);
     this.parts = [text, close];
     this.popover = html("div", { class: "rl-popover rl-why", popover: "auto" });
@@ -102,7 +103,9 @@ class Answer {
     if (!answer || !(this.isPopoverOpen || this.column.parentElement)) return;
     setAttributes(this.question, { text: question });
     setAttributes(this.answer, { text: answer });
+    const isNewOffer = offer && this.offer.hidden;
     setAttributes(this.offer, { text: offer, hidden: !offer });
+    if (isNewOffer) this.offer.scrollIntoView({ block: "nearest" });
     this.reposition();
   };
 

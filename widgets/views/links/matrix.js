@@ -23,7 +23,7 @@ const HEALTHY = { up: true, duplication: 0, reordering: 0, faults: [] };
  * directions, so the healthy ones are filled in here.
  * @param {LinksState} state
  */
-export function allLinks({ servers, links, timing: { delay_ms, loss } }) {
+export function allLinks({ servers, links, healthy_delay_ms: delay_ms, healthy_loss: loss }) {
   /** @type {Map<string, LinkState>} */
   const linksByName = new Map();
   for (const source of servers) {

@@ -13,6 +13,7 @@ class LinksState(TypedDict):
         leader: The latest leader.
         links: The faulty directions.
         healthy_delay_ms: The shortest and the longest delay of a link without faults.
+        healthy_loss: The share of messages that such a link loses.
         distances: The one-way delay between each two regions, as text.
         available_commands: The names of the actions to offer, such as "Crash"; None for all.
     """
@@ -21,5 +22,6 @@ class LinksState(TypedDict):
     leader: ServerId | None
     links: list[LinkState]
     healthy_delay_ms: list[float]
+    healthy_loss: float
     distances: list[str]
     available_commands: list[str] | None

@@ -449,13 +449,18 @@ def _read(text: bytes, name: str) -> Scenario:
 def _with_default_settings(scenario: Scenario, listed_names: Collection[str]) -> Scenario:
     """Give the settings that a handwritten file leaves out the same defaults as `Config` does."""
     if len(listed_names) == len(Config.__struct_fields__):
-        # The file gives these settings, so migrations/tasks.py must not change them.
-        # A guard that is off is the plain default, and still follows a switch of `pre_vote`.
-        guard_names = ["leader_guard"] if scenario.config.leader_guard else []
-        remembering(scenario.config, ["fast_backtracking", *guard_names])
-        return scenario
+        return replace(scenario, config=as_in_file(scenario.config))
     settings = {name: getattr(scenario.config, name) for name in listed_names}
     return replace(scenario, config=Config(**settings))
+
+
+def as_in_file(config: Config) -> Config:
+    """Mark the settings that a file or a link gives, so that migrations/tasks.py keeps them.
+
+    A guard that is off is the plain default, and still follows a switch of `pre_vote`.
+    """
+    guard_names = ["leader_guard"] if config.leader_guard else []
+    return remembering(config, ["fast_backtracking", *guard_names])
 
 
 class _SettingsOfScenario(Struct):

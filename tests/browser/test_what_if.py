@@ -44,6 +44,7 @@ def test_the_panel_switches_asks_what_if_and_starts_a_new_run(notebook: Page):
     heartbeat.press("Enter")
     expect(lab.locator(".rl-lab-title").first).to_contain_text("30 ms", timeout=LIMIT_MS)
     expect_both_runs_to_play(lab, "heartbeat")
+    expect(lab.locator(".rl-drawer :focus")).to_have_count(1)
 
     open_tab(lab, "Settings")
     lab.get_by_role("combobox", name="number of servers").select_option("7")

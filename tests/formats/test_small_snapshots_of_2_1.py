@@ -10,6 +10,7 @@ from raftcore.course.challenges.verify import continued_run, find_challenge
 from raftcore.course.predictions.saved_answers import load_answers
 from raftcore.course.student_seed import student_seed
 from raftcore.trace.identity import run_digest
+from raftcore.vocabulary.commands import Cas
 
 FILES = Path(__file__).with_name("written_by_2.1.0") / "snapshots"
 RUNS = ["on_request", "every_5", "workload", "large_chunks"]
@@ -68,3 +69,41 @@ def test_a_solved_challenge_keeps_its_points_and_continues(name):
     judgement = verify(run, name, student_seed("ada", name))
     assert (judgement.solved, judgement.points, judgement.differs) == (True, 10, False)
     assert diff(continued_run(run, find_challenge(name)), run) is None
+
+
+def many_commands(cluster):
+    for _ in range(1_000):
+        cluster.submit("SET x 1")
+    cluster.run_for(10_000)
+
+
+def many_elections(cluster):
+    for _ in range(1_000):
+        cluster.time_out(cluster.followers[0])
+        cluster.run_for(20)
+
+
+def large_values(cluster):
+    for _ in range(9):
+        cluster.submit(Cas("x", "a" * 1_000_000, "b" * 1_000_000))
+
+
+def retried_commands(cluster):
+    leader = cluster.leader
+    for follower in cluster.followers:
+        cluster.set_link(follower, leader, up=False)
+    for number in range(1, 41):
+        cluster.submit("SET x 1", client=f"C{number}", through=leader)
+    cluster.run_for(9_000)
+    cluster.heal()
+
+
+@pytest.mark.parametrize("act", [many_commands, many_elections, large_values, retried_commands])
+def test_a_scenario_that_reaches_a_snapshot_by_default_keeps_the_former_way(act):
+    cluster = Cluster(size=3, seed=1, delay_ms=1, client_sessions=False, checks=False)
+    cluster.run_until_converged()
+    act(cluster)
+    cluster.run_for(1_000)
+    assert any(server.snapshot_index for server in cluster.servers.values())
+    old_text = cluster.scenario.to_json().replace('"version": 7', '"version": 6')
+    assert not Scenario.from_json(old_text).config.overload_protection

@@ -14,6 +14,7 @@ from msgspec import Struct
 
 from raftcore.cluster.api.forks import replay_to
 from raftcore.cluster.api.shared_run import changed_run_warning
+from raftcore.cluster.control.run_control import control_of
 from raftcore.cluster.engine.fork_point import has_same_past
 from raftcore.errors import ControlError
 from raftcore.formats.scenario import LIVE_RUN_IS_UNIQUE
@@ -112,6 +113,18 @@ class ForkBuilder:
             replay_to(self.cluster, at_ms)
         else:
             self.cluster.run_to(at_ms)
+
+    @property
+    def omits_later_actions(self) -> bool:
+        """Whether the origin has actions after `at_ms` that the fork will not take."""
+        origin_count, own_count = (
+            sum(request.action.at_ms > self.at_ms and not request.is_void for request in requests)
+            for requests in (
+                self.origin.adapter.requested_actions,
+                control_of(self.cluster).requested_actions,
+            )
+        )
+        return origin_count > own_count
 
     def warning(self) -> str:
         """A warning if the complete fork of a recording has a different past, or else ""."""

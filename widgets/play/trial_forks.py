@@ -14,7 +14,7 @@ from msgspec import Struct
 
 from raftcore import Cluster
 from raftcore.cluster.api.forks import replay_to
-from raftcore.facts.reach import can_commit
+from raftcore.facts.reach import can_commit, is_running
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import EXTENSION_NAMES, SetConfig
 from raftcore.vocabulary.config import Config
@@ -67,14 +67,15 @@ class Offer(Struct, frozen=True):
     label: str
 
 
-def open_wait(question: Question, view: ClusterView) -> Wait | None:
-    """What the question still waits for at this moment, if anything."""
+def open_wait(question: Question, asked_view: ClusterView, view: ClusterView) -> Wait | None:
+    """What a question that was asked at `asked_view` still waits for at `view`, if anything."""
     match question:
         case AskAboutLeader() if _able_leader(view) is None:
             lasting_ms = LASTING_TIMEOUTS * view.config.election_timeout_ms[1]
             return Wait("a lasting leader", lambda fork, _: _able_leader(fork.view), lasting_ms)
-        case AskAboutClient(client) if client in view.pending:
-            command_id = client, view.pending[client].sequence_num
+        case AskAboutClient(client) if command_id := _pending_id(view, client):
+            if command_id != _pending_id(asked_view, client):
+                return None
 
             def answer(_: Cluster, events: list[Any]) -> object:
                 outcomes = (event for event in events if type(event) is Completed)
@@ -96,6 +97,11 @@ def open_wait(question: Question, view: ClusterView) -> Wait | None:
             return None
 
 
+def _pending_id(view: ClusterView, client: str) -> tuple[str, int] | None:
+    operation = view.pending.get(client)
+    return (client, operation.sequence_num) if operation else None
+
+
 def _able_leader(view: ClusterView) -> tuple[str, int] | None:
     """The name and the term of a leader that can commit."""
     able_leaders = (leader for leader in view.leaders if can_commit(view, leader))
@@ -111,10 +117,12 @@ def may_try(moment: RunMoment) -> bool:
     return not (scenario.rules or scenario.application or scenario.programs)
 
 
-def action_count(moment: RunMoment) -> int:
-    """How many actions had been requested by this moment."""
+def _circumstances(moment: RunMoment) -> object:
+    """A value that changes with each new action, and with scheduled or random faults."""
     requests = moment.branch.adapter.requested_actions
-    return bisect_right(requests, moment.at_ms, key=lambda request: request.requested_ms)
+    request_count = bisect_right(requests, moment.at_ms, key=lambda request: request.requested_ms)
+    view = moment.view
+    return request_count, view.config, view.links, list(map(is_running, view.servers.values()))
 
 
 class Trial:
@@ -127,13 +135,22 @@ class Trial:
 
     def __init__(self, wait: Wait, moment: RunMoment) -> None:
         self.moment = moment
-        self.action_count = action_count(moment)
+        self._circumstances = _circumstances(moment)
         self.offer: Offer | None = None
         self.is_done = False
         self._wait = wait
         self._timeout_ms = moment.view.config.election_timeout_ms[1]
         self.end_ms = moment.at_ms + WAIT_TIMEOUTS * self._timeout_ms
         self._slices = self._search()
+
+    def applies_to(self, moment: RunMoment) -> bool:
+        """Whether only time has passed since the trial's moment. A failed search also expires."""
+        start = self.moment
+        if moment.branch is not start.branch or moment.at_ms < start.at_ms or moment.hides_fates:
+            return False
+        if self.is_done and self.offer is None and moment.at_ms > self.end_ms:
+            return False
+        return _circumstances(moment) == self._circumstances
 
     def advance(self, real_s: float) -> None:
         """Continue for this many real seconds."""

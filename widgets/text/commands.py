@@ -319,4 +319,6 @@ def done_text(action: actions.Action) -> str:
     >>> done_text(actions.Crash(0.0, "S1", power_loss=False))
     'S1 killed'
     """
+    if isinstance(action, actions.SetConfig):
+        return change_text(action)
     return action.past_label() or action_text(action)

@@ -494,9 +494,10 @@ class ActionMethods(StateProperties):
     ) -> None:
         """Change the timing of the whole cluster, or switch Raft's extensions on and off.
 
-        Settings that you omit stay as they are, except that `leader_guard` follows `pre_vote` as
-        in `Config`. If the timeouts change, all timers restart and the leader sends a heartbeat.
-        The new delay and loss also apply after `heal`.
+        Settings that you omit stay as they are, with one exception. As in `Config`, `leader_guard`
+        follows `pre_vote`, unless it was given at the start or switched by itself. A file or a link
+        gives a guard that is on. If the timeouts change, all timers restart and the leader sends a
+        heartbeat. The new delay and loss also apply after `heal`.
 
         Args:
             election_timeout_ms: The shortest and the longest election timeout.

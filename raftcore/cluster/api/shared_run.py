@@ -29,7 +29,13 @@ from raftcore.formats.migrations.links import (
     digest_of_1_0,
     migrate_linked_scenario,
 )
-from raftcore.formats.scenario import Scenario, check_scenario, gesture_numbers, number_gestures
+from raftcore.formats.scenario import (
+    Scenario,
+    as_in_file,
+    check_scenario,
+    gesture_numbers,
+    number_gestures,
+)
 from raftcore.trace.identity import is_behaviour, run_digest
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
@@ -168,7 +174,8 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
             # Decoding gave the omitted settings Config's defaults, but they mean PRODUCTION's.
             config_in_link = fields["scenario"].get("config", {})
             settings = {name: getattr(shared_run.scenario.config, name) for name in config_in_link}
-            scenario = replace(shared_run.scenario, config=replace(PRODUCTION, **settings))
+            config = as_in_file(replace(PRODUCTION, **settings))
+            scenario = replace(shared_run.scenario, config=config)
             scenario = migrate_linked_scenario(scenario, settings, version)
             scenario = replace(scenario, actions=check_scenario(scenario))
         except (

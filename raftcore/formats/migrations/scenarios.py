@@ -17,7 +17,7 @@ from raftcore.vocabulary.actions import (
     TakeSnapshot,
     read_modes,
 )
-from raftcore.vocabulary.commands import Command, ReadMode, written_key
+from raftcore.vocabulary.commands import Command, ReadMode, value_bytes, written_key
 from raftcore.vocabulary.config import Config, with_changes
 from raftcore.vocabulary.regions import LOCAL_DELAY_MS
 
@@ -33,9 +33,8 @@ LAST_FILE_VERSION_OF_2_1 = 6
 _ANSWERS_VERSION_OF_1_X = 1
 _LAST_ANSWERS_VERSION_OF_2_1 = 3
 
-_FEW_COMMANDS = 14
-_FEW_ENTRIES = 100
-"""Such initial logs, and this many commands with all their retries, need no snapshot by default."""
+_ENTRIES_PER_ACTION = 3
+"""A fault or a forced timeout leads to a few elections at most, and each adds a no-op."""
 
 PINNED_SETTINGS = frozenset({"overload_protection", "shares_keys", "sticky_reads"})
 """The settings that migrations set. The saved events lack them, so only their effects count."""
@@ -50,6 +49,8 @@ _SETTINGS_OF_1_1 = frozenset(
     reads reply_delays_ms session_timeout_ms snapshot_chunk_bytes snapshot_every sync_ms""".split()  # noqa: SIM905
 )
 SETTINGS_OF_1_0 = _SETTINGS_OF_1_1 - {"bandwidth_mbps"}
+
+_MIN_LOG_BYTES_OF_2_1 = 16 << 20
 
 _WORKLOAD_KEY = re.compile(r"order:[1-9][0-9]*")
 
@@ -114,15 +115,15 @@ def _may_take_snapshots(scenario: "Scenario") -> bool:
         return True
     if config.snapshot_every == 0:
         return False
-    default = Config()
-    retries_more = config.client_limit_ms / config.client_retry_ms > (
-        default.client_limit_ms / default.client_retry_ms
-    )
-    has_many_commands = kinds[Submit] > (0 if retries_more else _FEW_COMMANDS)
-    has_long_logs = any(len(log.split()) > _FEW_ENTRIES for log in scenario.logs.values())
-    keeps_writing = kinds[StartWorkload] + kinds[StartNemesis] > 0
-    is_early = config.snapshot_every < default.snapshot_every
-    return is_early or has_many_commands or has_long_logs or keeps_writing
+    if kinds[StartWorkload] or kinds[StartNemesis]:
+        return True
+    # Each attempt of a client may add an entry.
+    attempts = config.client_limit_ms / config.client_retry_ms + 1
+    longest_log = max((len(log.split()) for log in scenario.logs.values()), default=0)
+    entries = longest_log + attempts * kinds[Submit] + _ENTRIES_PER_ACTION * len(scenario.actions)
+    log_bytes = attempts * sum(map(value_bytes, _user_commands(scenario)))
+    is_early = config.snapshot_every < Config().snapshot_every
+    return is_early or entries >= config.snapshot_every or log_bytes >= _MIN_LOG_BYTES_OF_2_1
 
 
 def migrate_from_1_x(scenario: "Scenario", listed_settings: Collection[str]) -> "Scenario":

@@ -8,7 +8,7 @@ from helpers.samples import sample
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Recording, Scenario, diff
-from raftcore.actions import SetConfig, StartWorkload
+from raftcore.actions import SetConfig, StartWorkload, Submit
 from raftcore.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import PreVoteStarted, SnapshotTaken
 
@@ -244,3 +244,42 @@ def test_copied_code_repeats_stored_lease_reads_without_a_guard(guard_from_ms):
     cluster = Cluster.from_scenario(Scenario(size=3, seed=1, config=config, actions=tuple(actions)))
     cluster.run_for(800)
     assert diff(run_code(cluster.as_code()), cluster) is None
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_copied_code_repeats_lease_reads_whenever_the_guard_is_switched(seed):
+    random = Random(seed)
+    cluster = Cluster(size=3, seed=seed, leader_guard=seed % 2 == 0)
+    for _ in range(5):
+        cluster.set_config(leader_guard=random.random() < 0.5)
+        cluster.act(Submit(cluster.now_ms, "C1", "GET x lease"))
+        cluster.run_for(100)
+    assert diff(run_code(cluster.as_code()), cluster) is None
+
+
+@pytest.mark.parametrize("factor", [0.5, 3])
+@pytest.mark.parametrize("wait_ms", [5, 15, 30])
+def test_new_timeouts_do_not_move_a_round_past_the_switch_of_the_guard(factor, wait_ms):
+    cluster = Cluster(size=3, seed=1, delay_ms=1, heartbeat_ms=10)
+    leader = cluster.run_until_converged()
+    for follower in cluster.followers:
+        cluster.set_link(follower, leader, delay_ms=60)
+    cluster.run_for(100)
+    cluster.set_config(leader_guard=True)
+    for follower in cluster.followers:
+        cluster.set_link(leader, follower, up=False)
+    cluster.run_for(wait_ms)
+    cluster.set_config(election_timeout_ms=(150 * factor, 300 * factor))
+    for _ in range(10):  # The answers to earlier rounds arrive.
+        cluster.run_for(7)
+        assert cluster.view.servers[leader].lease_until_ms <= cluster.now_ms
+
+
+@pytest.mark.parametrize("settings", [{}, {"pre_vote": True}, {"config": PRODUCTION}])
+def test_a_file_and_a_link_switch_alike(settings):
+    cluster = Cluster(size=3, **settings)
+    from_file = Cluster.from_scenario(Scenario.from_json(cluster.scenario.to_json()))
+    from_link = Cluster.from_url(cluster.to_url("https://example.org"))
+    for copy in (from_file, from_link):
+        copy.set_config(pre_vote=not cluster.config.pre_vote)
+        assert copy.config.leader_guard

@@ -9,7 +9,7 @@ from helpers.samples import sample
 from helpers.waiting import wait_until
 
 from raftcore import PRODUCTION, Cluster
-from raftcore.actions import SetLink
+from raftcore.actions import Heal, SetLink
 from widgets import Lab
 from widgets.play.player_commands import handle_command
 
@@ -172,3 +172,33 @@ def test_nothing_is_given_away_and_no_code_of_the_user_runs_unseen():
     with Lab(with_code, playing=False) as lab:
         assert answer_to(ABOUT_LEADER, lab).offer == ""
     assert calls == []
+
+
+def test_an_offer_is_never_about_a_later_moment_or_a_fault_that_is_over():
+    cluster, *_ = with_deaf_leader()
+    cluster.act(Heal(cluster.now_ms + 1_000))
+    with Lab(cluster, playing=False) as lab:
+        assert answer_to(ABOUT_LEADER, lab).offer == ""
+    cluster, *_ = with_deaf_leader()
+    cluster.act(Heal(cluster.now_ms + 5_000))
+    with Lab(cluster, playing=False) as lab:
+        answer_to(ABOUT_LEADER, lab)
+        for _ in range(3):
+            lab.shown_ms -= 100
+            assert claimed_times(settled_answer(lab._player).answer)[0] == round(lab.shown_ms)
+        cluster.run_for(5_100)
+        lab.shown_ms = cluster.now_ms
+        assert settled_answer(lab._player).offer == ""
+
+
+def test_the_answer_about_a_finished_command_offers_nothing_for_the_next_one():
+    cluster, deaf, write = with_deaf_leader()
+    with Lab(cluster, playing=False) as lab:
+        assert answer_to(ABOUT_CLIENT, lab).offer
+        cluster.heal()
+        write.result()
+        for follower in cluster.followers:
+            cluster.set_link(follower, deaf, up=False)
+        cluster.submit("SET y 2", client="C1")
+        cluster.run_for(100)
+        assert settled_answer(lab._player).offer == ""

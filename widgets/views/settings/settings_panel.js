@@ -62,6 +62,7 @@ class SettingsPanel {
   close() {
     /** @type {HTMLElement | null | undefined} */
     const closeButton = this.root.closest(".rl-panel")?.querySelector("[data-do=close-panel]");
+    closeButton?.focus(); // The drawer passes the focus on to the tab.
     closeButton?.click();
   }
 

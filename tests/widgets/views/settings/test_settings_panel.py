@@ -104,6 +104,25 @@ def test_what_if_changes_only_a_fork_at_the_moment_shown_and_plays_both(at_ms, i
         assert is_recording or original.now_ms > 700
 
 
+@pytest.mark.parametrize("is_recording", [False, True])
+def test_the_two_runs_of_a_what_if_in_the_past_differ_only_in_the_setting(is_recording):
+    cluster = Cluster(size=3, seed=1)
+    cluster.run_for(600)
+    cluster.crash("S1")
+    cluster.run_for(100)
+    with Replay(cluster.recording) if is_recording else Lab(cluster, playing=False) as lab:
+        lab.show(lab.run, 500, playing=False)
+        lab.speed = 1
+        click(lab, what_if(check_quorum=True))
+        wait_until(lambda: lab.playing and lab.shown_ms > 700)
+        lab.pause()
+        left, right = (moment.view for moment in lab._player.playhead.moments)
+        assert (left.config, right.config) == (Config(check_quorum=True), Config())
+        assert left.servers["S1"].alive
+        assert right.servers["S1"].alive
+        assert not lab.runs[0].view.servers["S1"].alive
+
+
 def put(store, key, value):
     store[key] = value
 
@@ -128,6 +147,12 @@ def test_the_guard_of_lease_reads_is_fixed_with_its_reason():
     for settings, is_fixed in (({"reads": "lease"}, True), ({"config": PRODUCTION}, False)):
         with Lab(Cluster(size=3, **settings), playing=False) as lab:
             panel = SettingsPanel().follow(lab._player)
+            assert ("lease" in panel.state["guard_refusal"]) is is_fixed
+            lab.cluster.start_workload(requests=["GET x lease"])
+            lab._player.flush()
+            assert "lease" in panel.state["guard_refusal"]
+            lab.cluster.stop_workload()
+            lab._player.flush()
             assert ("lease" in panel.state["guard_refusal"]) is is_fixed
 
 

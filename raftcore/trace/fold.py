@@ -468,7 +468,9 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
     """Remove the message from the network, and record at its receiver what it has brought."""
     view = _message_gone(view, event)
     message = event.message
-    if (type(message) is AppendEntries and message.entries) or type(message) is InstallSnapshot:
+    if type(message) is AppendEntries and message.entries:
+        return _with_offer(view, event.target, message)
+    if type(message) is InstallSnapshot and (message.data or message.done):
         return _with_offer(view, event.target, message)
     if type(message) is AppendEntriesReply:
         return _with_follower_reply(

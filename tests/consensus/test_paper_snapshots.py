@@ -5,7 +5,7 @@ S1 leads, S2 has everything, and S3 lacks entries that S1 has compacted.
 
 import pytest
 from helpers.raft_network import STANDARD_RULES, WITHOUT_SNAPSHOTS, RaftNetwork, network_led_by_s1
-from helpers.snapshots import DATA, IN_CHUNKS, VOTERS, chunks, s3_lags
+from helpers.snapshots import DATA, IN_CHUNKS, REPEATED_CHUNKS, VOTERS, chunks, s3_lags
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -202,7 +202,7 @@ def test_installed_snapshot_counts_for_commitment() -> None:
 
 def test_chunks_are_sent_one_at_a_time_and_resent_with_heartbeats() -> None:
     """§7: each chunk is an RPC and acts as a heartbeat."""
-    network = s3_lags()
+    network = s3_lags(REPEATED_CHUNKS)
     network.step("S1", AppendEntriesReply(1, "S3", False, prev_log_index=10, conflict_index=2))
     assert chunks(network) == [(0, b"0123", False)]
     network.propose("S1", "new", heard_by="S2")

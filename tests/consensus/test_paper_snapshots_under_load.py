@@ -27,7 +27,7 @@ def test_chunks_are_resent_only_after_a_reply_to_a_later_round() -> None:
     assert chunks(network) == [(4, b"4567", False), (8, b"89", True)]
 
     network.step("S1", DeadlineReached())
-    assert chunks(network) == [(8, b"89", True)]
+    assert chunks(network) == [(10, b"", False)]
     network.step(
         "S1", InstallSnapshotReply(1, "S3", 10, 0, installed=False, round=leader_state.round)
     )
@@ -63,7 +63,8 @@ def test_entries_after_a_snapshot_in_flight_are_kept_for_the_follower() -> None:
     """
     network = lagging_under_load(6)
     assert network.state("S1").log.base_index == 10
-    network.heartbeat("S1", heard_by="S3")
+    for _ in range(2):  # The first heartbeat reveals that the second chunk was lost.
+        network.heartbeat("S1", heard_by="S3")
 
     assert [event.last_included_index for event in network.events_of(SnapshotInstalled)] == [10]
     assert network.state("S3").log.last_index == 16

@@ -38,3 +38,17 @@ def test_a_silent_follower_costs_few_bytes_and_catches_up(seed):
     repair(silent)
     cluster.run_for(3_000)
     assert cluster.servers[silent].kv_store == cluster.servers[leader].kv_store
+
+
+def test_the_heartbeats_of_a_snapshot_in_one_chunk_are_ordinary_ones():
+    """A user's rule for InstallSnapshot may take each such message for a whole snapshot."""
+    cluster = Cluster(size=3, seed=1, snapshot_every=5)
+    cluster.run_until_elected()
+    dead = cluster.followers[0]
+    cluster.crash(dead)
+    for number in range(10):
+        cluster.client().set("x", number)
+    cluster.run_for(2_000)
+    cluster.restart(dead)
+    cluster.run_until_converged()
+    assert len(cluster.recording.messages.query("kind == 'InstallSnapshot'")) == 2

@@ -6,8 +6,7 @@ from copy import copy
 
 import pytest
 from helpers.raft_network import network_led_by_s1
-from helpers.snapshots import DATA, IN_CHUNKS, VOTERS, chunks, s3_lags
-from msgspec.structs import replace
+from helpers.snapshots import DATA, REPEATED_CHUNKS, VOTERS, chunks, s3_lags
 
 from raftcore.consensus.extensions.snapshots import (
     MIN_LOG_BYTES,
@@ -123,7 +122,7 @@ def test_newer_snapshot_replaces_one_that_has_not_been_answered_for_an_election_
     """Earlier, the follower may be about to answer, and would do so for a snapshot that the leader
     has replaced, each time.
     """
-    network = s3_lags(replace(IN_CHUNKS, check_quorum=False))
+    network = s3_lags(REPEATED_CHUNKS)
     network.step("S1", AppendEntriesReply(1, "S3", False, prev_log_index=10, conflict_index=2))
     network.propose("S1", "new", heard_by="S2")
     network.compact("S1", b"newer data")

@@ -8,6 +8,8 @@ from raftcore.vocabulary.persistent_state import Snapshot
 
 DATA = b"0123456789"
 IN_CHUNKS = Config(snapshot_every=0, snapshot_chunk_bytes=4)
+REPEATED_CHUNKS = IN_CHUNKS.replace(overload_protection=False)
+"""Every heartbeat repeats the current chunk."""
 VOTERS = Configuration(("S1", "S2", "S3"))
 
 

@@ -72,6 +72,8 @@ ACTIONS = """
     start_workload(clients=1, rate=100, open_loop=True); crash(leader)
     start_workload(counter, sticky_reads=True)
     crash(one); wipe(one); restart(one)
+    set_config(pre_vote=True, check_quorum=True); isolate(leader); run_for(600); heal()
+    set_config(leader_guard=True, fast_backtracking=False, snapshot_every=3); crash(leader)
 """
 """Each line acts on a busy cluster. `one` and `other` are followers, and `message` is in flight."""
 

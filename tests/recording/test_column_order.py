@@ -56,12 +56,15 @@ def test_a_log_begins_with_its_commands(cluster: Cluster) -> None:
     assert "command" in cluster.servers["S1"].log.to_pandas().columns[:VISIBLE_COLUMNS]
 
 
+OF_READS = "read_mode", "outdated_ms"
+
+
 @pytest.mark.parametrize("name", ["operations", "entries"])
 def test_a_notebook_folds_only_empty_or_repeated_columns(cluster: Cluster, name: str) -> None:
-    # The parts of a latency are details, for which a notebook's 20 columns have no room.
+    # PARTS and OF_READS are details, for which a notebook's 20 columns have no room.
     table = getattr(cluster.recording, name)
     with pd.option_context("display.max_columns", 20):
         html = table._repr_html_()
     shown = [table[column] for column in table if f"<th>{column}</th>" in html]
-    for column in table.dropna(axis="columns", how="all").columns.difference(PARTS):
+    for column in table.dropna(axis="columns", how="all").columns.difference([*PARTS, *OF_READS]):
         assert any(table[column].equals(values) for values in shown), column

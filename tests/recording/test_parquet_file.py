@@ -92,7 +92,7 @@ def test_pandas_reads_columns_with_missing_values_with_their_types(tmp_path):
 def test_a_file_has_the_versions_that_wrote_it(tmp_path):
     run_of(5).recording.save(tmp_path / "run.parquet")
     said = json.loads(pq.read_metadata(tmp_path / "run.parquet").metadata[b"raftlab"])
-    assert (said["format"], said["version"]) == ("raftlab recording", 12)
+    assert (said["format"], said["version"]) == ("raftlab recording", 13)
     assert set(said["made_with"]) == {"raft-lab", "python", "pyarrow"}
 
 
@@ -170,15 +170,15 @@ def test_other_parquet_files_are_refused(tmp_path):
 
 
 def test_a_file_of_a_newer_version_is_refused(good, tmp_path):
-    error = refused(tmp_path / "run.parquet", forged(good, version=13, new_field="?"))
-    assert error == Mentions("version 13 … version 12 … newer lab")
+    error = refused(tmp_path / "run.parquet", forged(good, version=14, new_field="?"))
+    assert error == Mentions("version 14 … version 13 … newer lab")
 
 
 @pytest.mark.parametrize("version, reader", [(2, "no release"), (3, "0.3.0"), (6, "0.3.0")])
 def test_an_older_file_is_left_untouched_and_its_reader_is_named(good, tmp_path, version, reader):
     path = tmp_path / "run.parquet"
     data = forged(good, version=version)
-    assert refused(path, data) == Mentions(f"version {version} … version 12 … {reader}")
+    assert refused(path, data) == Mentions(f"version {version} … version 13 … {reader}")
     assert path.read_bytes() == data
 
 

@@ -29,7 +29,7 @@ INPUTS: dict[str, Callable[[], object]] = {
     "a keyword of a configuration": lambda: Config(**{LONG: 1}),
     "a field of a file": lambda: Scenario.from_json(changed('"size"', f'"{LONG}": 1, "size"')),
     "a value in a file": lambda: Scenario.from_json(changed('"reads": "', f'"reads": "{LONG}')),
-    "a version": lambda: Scenario.from_json(changed('"version": 6', f'"version": {"1" * 4_000}')),
+    "a version": lambda: Scenario.from_json(changed('"version": 7', f'"version": {"1" * 4_000}')),
     "the name of a rule": lambda: Cluster.from_scenario(
         Scenario(
             size=3,

@@ -66,6 +66,8 @@ def message_name(message: Message) -> str:
     """
     if isinstance(message, AppendEntries) and not message.entries:
         return "heartbeat"
+    if isinstance(message, InstallSnapshot) and not message.data and not message.done:
+        return "heartbeat"
     if isinstance(message, RequestVoteReply | PreVoteReply) and not message.vote_granted:
         return "refusal"
     if isinstance(message, Opaque):

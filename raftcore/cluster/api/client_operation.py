@@ -37,8 +37,8 @@ class ClientOperation:
     """A submitted command, which works like a `concurrent.futures.Future`.
 
     Its attributes are the columns of its row in `run.operations` at this moment, with None for a
-    missing value. Only `value` is left out, since it would be mistaken for the `result()`. Regions
-    and `answered_by` are only in the table, as are the parts of the latency.
+    missing value. Only `value` is left out, since it would be mistaken for the `result()`. Regions,
+    `answered_by`, `read_mode`, `outdated_ms` and the parts of the latency are only in the table.
 
     `index`, `read_index`, `took_effect` and `changes` come from the cluster's checks, since a
     client may never learn them. They raise ControlError with `checks=False` or `trace=False`.

@@ -16,6 +16,7 @@ from collections import deque
 
 from raftcore.consensus.extensions.snapshots import (
     empty_chunk_after,
+    heartbeat_after,
     next_chunk,
     send_chunk,
     switch_to_snapshot,
@@ -128,7 +129,7 @@ def continue_snapshot(me: NodeState, follower: ServerId) -> None:
         return
     chunk = next_chunk(me, follower)
     if chunk.done:  # A user's own Raft gets a snapshot in one chunk, and ignores empty ones.
-        _send_heartbeat(me, follower, chunk.last_included_index, chunk.last_included_term)
+        me.send(follower, heartbeat_after(me, chunk))
     else:
         me.send(follower, empty_chunk_after(chunk))
 

@@ -71,7 +71,7 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
         if isinstance(event, MessageDelivered) and isinstance(event.message, InstallSnapshot):
             # A repeated chunk may arrive after the snapshot is complete.
             is_new = view.servers[event.target].log.base_index < event.message.last_included_index
-            if is_new and event.target not in receivers:
+            if is_new and event.message.data and event.target not in receivers:
                 receivers.add(event.target)
                 status = f"{event.target} has received a piece of the snapshot"
         elif isinstance(event, Crashed) and event.server in receivers:
@@ -107,7 +107,9 @@ def solve_interrupted_snapshot(cluster: Cluster) -> None:
     start_position = len(cluster.trace)
     cluster.run_until(
         lambda _: any(
-            isinstance(event, MessageDelivered) and isinstance(event.message, InstallSnapshot)
+            isinstance(event, MessageDelivered)
+            and isinstance(event.message, InstallSnapshot)
+            and event.message.data
             for event in cluster.trace[start_position:]
         )
     )

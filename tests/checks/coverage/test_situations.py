@@ -38,7 +38,6 @@ from helpers.coverage_plays import (
     two_writers,
 )
 from helpers.trace_builder import TraceBuilder, no_op, put
-from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
@@ -46,7 +45,7 @@ from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.checks.monitor import Monitor
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.actions import TimeOut
+from raftcore.vocabulary.actions import SetConfig, TimeOut
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, REPLICATE
 from raftcore.vocabulary.commands import Cas, Get, ReadMode
 from raftcore.vocabulary.config import PRODUCTION
@@ -198,7 +197,10 @@ PLAYS: dict[str, tuple[Play, Play]] = {
         on_a_lossy_link(arrives(1), arrives(2)),
     ),
     "clock rate changed": (emits((ev.ClockRateChanged, "S1", 1.1)), nothing),
-    "timing changed": (emits((ev.ConfigChanged, replace(PRODUCTION, loss=0.1))), nothing),
+    "timing changed": (
+        emits((ev.Acted, SetConfig(0.0, loss=0.1))),
+        emits((ev.Acted, SetConfig(0.0, check_quorum=True))),
+    ),
     "sync failed": (halted(sync_fails=True), halted(capacity_bytes=9)),
     "disk full": (halted(capacity_bytes=9), halted(sync_ms=40.0)),
     "disk damaged": (emits((ev.DiskDamaged, "S1", "a bit")), nothing),

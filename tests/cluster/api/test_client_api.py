@@ -182,7 +182,14 @@ def test_an_operation_shows_its_command_and_result_briefly():
 def assert_equal_to_rows(operations: list[ClientOperation], table: pd.DataFrame) -> None:
     for operation, row in zip(operations, table.to_dict("records"), strict=True):
         parts = {"answer_ms", "outage_ms", "queue_ms", "retry_ms"}
-        for column in row.keys() - {"result", "value", "answered_by", *parts}:
+        for column in row.keys() - {
+            "result",
+            "value",
+            "answered_by",
+            "read_mode",
+            "outdated_ms",
+            *parts,
+        }:
             expected = None if pd.isna(row[column]) is True else row[column]
             assert getattr(operation, column) == expected, column
             assert type(getattr(operation, column)) is type(expected), column

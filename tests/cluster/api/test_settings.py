@@ -11,7 +11,7 @@ from msgspec.structs import asdict
 
 from raftcore import PRODUCTION, Cluster, Config, ConfigError
 from raftcore.staging import cluster_with_leader
-from raftcore.vocabulary.actions import TIMING
+from raftcore.vocabulary.actions import CHANGEABLE
 from raftcore.vocabulary.messages import RequestVote
 
 CLUSTERS = [Cluster, partial(cluster_with_leader, 1)]
@@ -38,7 +38,7 @@ def test_mistakes_name_the_setting(call: Callable[..., object], subtests: pytest
 
 def test_a_setting_that_cannot_change_says_so_and_changes_nothing(subtests: pytest.Subtests):
     cluster = Cluster()
-    for name in asdict(PRODUCTION).keys() - TIMING:
+    for name in asdict(PRODUCTION).keys() - CHANGEABLE:
         with (
             subtests.test(name),
             pytest.raises(ConfigError, match=rf"can't change.*Cluster\({name}="),

@@ -288,7 +288,7 @@ def test_an_answer_that_is_not_saved_says_so_and_the_file_stays(damage: str) -> 
         "cut": text[:-40],
         "empty": "",
         "other": "[1]",
-        "newer": text.replace('"version": 3', '"version": 99'),
+        "newer": text.replace('"version": 4', '"version": 99'),
         "read-only": text,
     }[damage]
     ANSWERS.write_text(text)

@@ -1,12 +1,14 @@
 // The texts of the settings panel.
 
+const WHAT_IF = "What if";
+
 export const SETTINGS = {
   timing: "Timing",
-  inFork: "What if? Try it in a fork",
+  inFork: `${WHAT_IF}? Try it in a fork`,
   inForkAbout: "The next number that you change goes to a fork, which plays beside this run.",
   extensions: "Extensions of Raft",
-  whatIfOn: "What if on?",
-  whatIfOff: "What if off?",
+  whatIfOn: `${WHAT_IF} on?`,
+  whatIfOff: `${WHAT_IF} off?`,
   newRun: "New run",
   newRunAbout: "Start again with these settings. The present run stays in the list of runs.",
   size: "number of servers",

@@ -206,7 +206,9 @@ def test_each_of_the_first_pieces_is_on_its_way_at_one_stop(size_bytes: int):
     pieces = [
         event
         for _, event in steps(cluster.trace, ev.MessageSent)
-        if isinstance(event.message, InstallSnapshot) and event.message.offset
+        if isinstance(event.message, InstallSnapshot)
+        and event.message.offset
+        and event.message.data
     ]
     offsets = sorted({event.message.offset for event in pieces})
     shown = [event.message.offset for event in pieces if event.at_ms in stop_times(cluster.trace)]

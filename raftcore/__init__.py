@@ -5,7 +5,7 @@ and the messages of Figure 2. Its packages form these groups:
 
 - Raft (core): vocabulary, consensus, storage, statemachine, server
 - Simulation and data (core): cluster, actions, trace, recording, formats, recipes, staging
-- Checking (core): checks, facts, explain, told_runs, fuzz, bugs, user_code
+- Checking (core): checks, facts, explain, texts, narration, told_runs, fuzz, bugs, user_code
 - Your own Raft (optional): nodes, conformance
 - Course (optional): course
 - Extras (optional): live, study, modelcheck

@@ -21,6 +21,7 @@ from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config, takes_settings, with_settings
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.initial_logs import AnyLogs, count_servers
+from raftcore.vocabulary.link_state import HOLDING_DELAY_MS
 from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.validation import as_ordered_list
 
@@ -39,9 +40,6 @@ NO_TIMEOUTS = replace(TASK_CONFIG, election_timeout_ms=(600_000.0, 600_000.0))
 
 BY_HAND = Config(election_timeout_ms=(500_000, 900_000), heartbeat_ms=400_000)
 """The paper's Raft, without a timeout or a heartbeat for several simulated minutes."""
-
-HOLDING_DELAY_MS = (100_000.0, 100_000.0)
-"""The delay with which `by_hand` keeps messages waiting until they are released."""
 
 MANUAL_ELECTIONS = Config(
     election_timeout_ms=(10_000.0, 20_000.0),

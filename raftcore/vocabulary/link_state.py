@@ -7,6 +7,9 @@ from raftcore._support.reprs import short_repr
 from raftcore.arguments.scalars import as_bool, check_delay, check_probability
 from raftcore.errors import ConfigError
 
+HOLDING_DELAY_MS = (100_000.0, 100_000.0)
+"""The delay with which `by_hand` keeps messages waiting until they are released."""
+
 
 class Link(Struct, frozen=True):
     """One direction of a link.

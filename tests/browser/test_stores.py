@@ -13,8 +13,8 @@ from browser.notebook_page import put
 from browser.screen import moments
 from browser.screen.screen import LAPTOP, LARGE, Screen, Size
 from raftcore import Cluster
+from raftcore.texts.commands import server_ranges
 from widgets import to_html
-from widgets.text.commands import server_ranges
 from widgets.views.stores.store_rows import heading
 from widgets.views.stores.stores import StoreKeys
 

@@ -12,11 +12,11 @@ from raftcore import Cluster, Config, Rules
 from raftcore.consensus import Reason
 from raftcore.consensus.state import NodeState
 from raftcore.explain.refusal import why_refused_at
+from raftcore.narration import narrate
 from raftcore.vocabulary.events import MessageDelivered, MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
 from widgets.play.commands import AskAboutEvent
 from widgets.play.questions import resolve
-from widgets.views.narration.sentences import narrate
 
 
 def numbers_in_answer(cluster: Cluster, reason: Reason) -> set[int]:

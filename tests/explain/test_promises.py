@@ -25,13 +25,13 @@ from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
 from raftcore.checks import why_no_leader, why_not_committed, why_pending
 from raftcore.errors import ConditionNotReached, ControlError
 from raftcore.explain.fates import fate_wordings
+from raftcore.narration import narrate
 from raftcore.trace.fold import apply_event
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
 from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply
 from raftcore.vocabulary.quorum import is_quorum
-from widgets.views.narration.sentences import narrate
 
 CONFIGS = [
     config.replace(no_op=no_op)

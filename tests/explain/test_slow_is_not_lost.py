@@ -8,8 +8,8 @@ from helpers.mentions import Mentions
 
 from raftcore import Cluster
 from raftcore.checks import why_no_leader, why_not_committed, why_pending
+from raftcore.texts.quorums import current_quorums
 from widgets.text.cluster_status import cluster_status, lacks_majority
-from widgets.text.quorums import current_quorums
 
 
 def after_a_write() -> Cluster:

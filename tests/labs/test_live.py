@@ -13,9 +13,9 @@ from helpers.notebooks import code_cells
 from helpers.waiting import wait_until
 
 from raftcore import PRODUCTION, Cluster
+from raftcore.narration import narrate
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.play.player_commands import handle_command
-from widgets.views.narration.sentences import narrate
 
 CELLS = code_cells("13_live.ipynb")
 

@@ -12,6 +12,7 @@ from raftcore.fuzz.reports.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed
 from raftcore.nodes import MitRaft
 from raftcore.nodes.figure2.needs import Fields, checked_rules
+from raftcore.texts.events import event_text
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.step_rules import (
     OBSERVABLE_RULES,
@@ -20,7 +21,6 @@ from raftcore.vocabulary.step_rules import (
     observed_rules_text,
 )
 from widgets.page.html_export import page_html
-from widgets.text.events import event_text
 from widgets.views.event_feed.line_kinds import HEARTBEATS, LineKinds
 from widgets.views.log.log_grid import log_state
 

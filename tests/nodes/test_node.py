@@ -25,10 +25,10 @@ from raftcore import (
 )
 from raftcore.errors import UnknownRulesError
 from raftcore.nodes import AppendEntriesReply, InstallSnapshotReply, Snapshot
+from raftcore.texts.message_meaning import repeat_key
+from raftcore.texts.messages import message_text
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Get
-from widgets.play.message_meaning import repeat_key
-from widgets.text.messages import message_text
 
 MIXED = {"S1": PlainRaft, "S2": PlainRaft}
 

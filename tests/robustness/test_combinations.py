@@ -12,12 +12,12 @@ from helpers.seeds import seeds
 
 from raftcore import Recording, RuleError, explain
 from raftcore.explain.fates import fate_text
+from raftcore.narration import narrate
 from raftcore.recording.table_schemas import TABLES
+from raftcore.texts.events import event_text
 from raftcore.vocabulary.events import AppendRefused, MessageDropped, VoteDenied
 from raftcore.vocabulary.fault_types import SERVER_FAULTS
 from widgets import Lab, LivePlot, figures, to_html
-from widgets.text.events import event_text
-from widgets.views.narration.sentences import narrate
 
 # Mixes are unwise on purpose.
 pytestmark = [

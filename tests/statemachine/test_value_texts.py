@@ -8,9 +8,9 @@ from raftcore.checks.reference_kv import Effect, expected_effect
 from raftcore.errors import CommandError
 from raftcore.statemachine.command_text import format_command, parse_command, parse_shell_value
 from raftcore.statemachine.key_value_store import execute
+from raftcore.texts.commands import cell_text, command_text
 from raftcore.vocabulary.commands import Append, Cas, Set
 from raftcore.vocabulary.values import decode_value, encode_value
-from widgets.text.commands import cell_text, command_text
 
 
 @given(json_values)

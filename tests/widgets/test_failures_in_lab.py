@@ -15,6 +15,7 @@ from raftcore.conformance import check_node
 from raftcore.explain import why_no_leader, why_not_committed
 from raftcore.explain.refusal import why_refused_at
 from raftcore.fuzz import silent
+from raftcore.narration import narrate
 from raftcore.nodes import AppendEntries
 from raftcore.vocabulary.events import (
     AppendRefused,
@@ -31,7 +32,6 @@ from widgets.play.failure_moment import opening_ms
 from widgets.play.questions import resolve
 from widgets.play.run_checker import RunChecker
 from widgets.views.narration.narration import narration_of
-from widgets.views.narration.sentences import narrate
 from widgets.views.ring.ring import Ring
 
 

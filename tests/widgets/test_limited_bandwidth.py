@@ -6,17 +6,17 @@ from helpers.opaque_raft import OpaqueRaft
 
 from raftcore import Cluster, Config, ProgramClient
 from raftcore.fuzz import hunt
+from raftcore.narration import narrate
 from raftcore.nodes import Node, PySyncObj
+from raftcore.texts.messages import message_text
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Message
 from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.play.run_checker import RunChecker
-from widgets.text.messages import message_text
 from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.event_feed.line_kinds import HEARTBEATS, LineKinds
-from widgets.views.narration.sentences import narrate
 
 
 @pytest.mark.parametrize("mbps", [0, 10])

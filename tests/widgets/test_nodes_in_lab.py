@@ -20,9 +20,12 @@ from raftcore.cluster.control.scripting import run_until_view
 from raftcore.errors import RuleError
 from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.fuzz import hunt
+from raftcore.narration import narrate
 from raftcore.nodes import Role
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
+from raftcore.texts.events import event_text
+from raftcore.texts.messages import message_text
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVoteReply
 from widgets import Lab, to_html
@@ -33,8 +36,6 @@ from widgets.play.questions import resolve
 from widgets.play.run_adapter import adapt_run
 from widgets.play.run_checker import RunChecker
 from widgets.text.cluster_status import cluster_status
-from widgets.text.events import event_text
-from widgets.text.messages import message_text
 from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.drawer.drawer import checks_note
@@ -42,7 +43,6 @@ from widgets.views.event_feed.event_feed import LONGEST_LINE, EventFeed
 from widgets.views.lab_svg import lab_svg
 from widgets.views.log.log_grid import log_state
 from widgets.views.messages.messages_panel import MessagesPanel
-from widgets.views.narration.sentences import narrate
 from widgets.views.ring.ring import flight, ring_state
 from widgets.views.sessions.sessions import Sessions
 from widgets.views.settings.settings_panel import SettingsPanel

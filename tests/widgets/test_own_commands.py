@@ -7,6 +7,9 @@ from helpers.answers import answer_to
 
 from raftcore import Cluster, Recording, Refused
 from raftcore.actions import StartWorkload
+from raftcore.narration import narrate
+from raftcore.texts.commands import cell_text, command_text, outcome_text
+from raftcore.texts.events import event_text
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Set
 from widgets import CommandBar, Lab, LivePlot
@@ -14,11 +17,8 @@ from widgets.page.html_export import invariants_text
 from widgets.play.frame import Frame
 from widgets.play.run_adapter import ClusterAdapter
 from widgets.play.run_checker import RunChecker
-from widgets.text.commands import cell_text, command_text, outcome_text
-from widgets.text.events import event_text
 from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.log.log_grid import evidence
-from widgets.views.narration.sentences import narrate
 from widgets.views.stores.stores import StoreKeys
 
 DETERMINISM = "Deterministic Commands"

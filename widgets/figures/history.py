@@ -26,14 +26,14 @@ from raftcore.checks.linearizability import (
     history,
 )
 from raftcore.statemachine.display_text import value_text
+from raftcore.texts.commands import command_text
+from raftcore.texts.format import clip
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Get
 from widgets.figure_colours import CLEAR, INK, RED, SOFT
 from widgets.figures.background import Background, background_of, fault_bars
 from widgets.figures.canvas import BAR_LABEL, BARS, TIME_AXIS, Figure, canvas, plain
 from widgets.palette import LIGHT, ON_DEEP, SLATE, term_deep
-from widgets.text.commands import command_text
-from widgets.text.format import clip
 from widgets.views.timeline.drawing import period
 
 PALE_OPACITY = 0.35

@@ -14,6 +14,7 @@ import pandas as pd
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.texts.format import clip
 from raftcore.trace.view import ClusterView
 from widgets.figure_colours import SOFT
 from widgets.figures.canvas import TIME_AXIS, Props, Span, plain
@@ -21,7 +22,6 @@ from widgets.figures.panels import LEFT_PX, Panel, PanelDrawing, PlotlyTrace, Ro
 from widgets.figures.value_axis import ValueAxis
 from widgets.palette import LINE_COLOURS
 from widgets.play.frame import Frame
-from widgets.text.format import clip
 from widgets.view_data.samples import Measure, Sample, Sampler, failure_text, measure_title
 
 Line: TypeAlias = list[tuple[float, float]]

@@ -5,6 +5,8 @@ from msgspec import Struct
 
 from raftcore.arguments.public import public_function
 from raftcore.facts.logs import holds
+from raftcore.texts.commands import command_text
+from raftcore.texts.format import LONGEST
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
@@ -12,8 +14,6 @@ from widgets.figures.canvas import Figure
 from widgets.figures.panels import cell_table, static_figure
 from widgets.figures.shapes_panel import ShapesPanel
 from widgets.play.frame_source import without_fates
-from widgets.text.commands import command_text
-from widgets.text.format import LONGEST
 from widgets.view_data.choices import chosen_indexes
 from widgets.view_data.shapes import Picture, Space
 from widgets.views.log.log_picture import LogPictureLayout

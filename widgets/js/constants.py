@@ -3,13 +3,13 @@
 `make tidy` writes constants.js from this file.
 """
 
-from raftcore import staging
 from raftcore.cluster.api import shared_run
+from raftcore.vocabulary import link_state
 from widgets import palette
 from widgets.jupyter import dock_pane
 from widgets.views.playback import playback_bar
 
-BY_HAND_MS = staging.HOLDING_DELAY_MS[0]
+BY_HAND_MS = link_state.HOLDING_DELAY_MS[0]
 FRAMES_PER_CONFIRMATION = playback_bar.FRAMES_PER_CONFIRMATION
 LONGEST_CAPTION = shared_run.LONGEST_CAPTION
 PANE_TITLE = dock_pane.PANE_TITLE

@@ -5,11 +5,11 @@ from typing import NamedTuple, cast
 from raftcore.checks.causes import DEPOSED, NO_LEADER, STUCK, TOO_MANY_MESSAGES, Diagnosis
 from raftcore.checks.invariants.elections import ElectedByMajority, ElectionSafety, VoteOnce
 from raftcore.errors import RUNAWAY
+from raftcore.texts.events import event_text
 from raftcore.trace.run import Run
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.step_rules import SafetyRule
 from widgets.play.run_checker import CheckReport
-from widgets.text.events import event_text
 from widgets.views.event_feed.line_kinds import HEARTBEATS
 
 ELECTION_FAILURES = (

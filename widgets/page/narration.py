@@ -4,6 +4,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore.narration import beginning
 from raftcore.trace.run import Run
 from widgets.page.steps import step_states
 from widgets.play.frame import Frame
@@ -12,7 +13,6 @@ from widgets.play.notable_events import STEP_ONLY_KINDS, NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.thinning import thinned
 from widgets.views.narration.narration import narration_of, narration_span_ms, stays_until_next
-from widgets.views.narration.sentences import beginning
 from widgets.views.subject import subject_of
 
 MAX_SENTENCES = 1_000

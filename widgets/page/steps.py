@@ -4,13 +4,13 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore.narration import Narration
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from widgets.play.frame import Frame
 from widgets.play.frame_source import without_fates
 from widgets.views.caption.state import StepState
 from widgets.views.log.log_grid import log_step
-from widgets.views.narration.sentences import Narration
 from widgets.views.ring.ring import ring_step
 from widgets.views.subject import Subject, caption_subject
 

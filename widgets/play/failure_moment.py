@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 
 from raftcore.checks.causes import NO_LEADER, STUCK, Diagnosis
+from raftcore.texts.message_meaning import is_about_votes, is_reply
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import Event, MessageDelivered, SnapshotInstalled
-from widgets.play.message_meaning import is_about_votes, is_reply
 
 
 def opening_ms(trace: Trace, failure: Diagnosis) -> float:

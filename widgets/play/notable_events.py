@@ -14,6 +14,7 @@ from msgspec import Struct, field
 
 from raftcore._support.copying import copy_state
 from raftcore.facts.tallies import split_vote, tally
+from raftcore.texts.message_meaning import is_refusal_without_reason
 from raftcore.trace.faults import FAULT_EVENTS, FaultTracker
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, LeadershipTracker
 from raftcore.trace.trace import Trace
@@ -33,7 +34,6 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.reasons import Reason
-from widgets.play.message_meaning import is_refusal_without_reason
 from widgets.play.run_checker import ViolationReport
 from widgets.play.trace_reader import TraceReader
 from widgets.thinning import thinned

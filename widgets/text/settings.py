@@ -5,12 +5,12 @@ from functools import lru_cache
 
 from msgspec.structs import asdict
 
+from raftcore.texts.format import span
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import EXTENSION_NAMES
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import FIGURE_2, SIMULATED_ONLY, Config
 from raftcore.vocabulary.known import Known
-from widgets.text.format import span
 
 PAPER_CONFIGS = (FIGURE_2, Config())
 """The paper has Raft without and with snapshots (§7) and sessions (§8)."""

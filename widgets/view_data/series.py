@@ -20,6 +20,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.facts.reach import connected_groups
+from raftcore.texts.commands import command_text, outcome_text
+from raftcore.texts.faults import CUT, disk_fault_texts, link_fault_texts
 from raftcore.trace.faults import FAULT_EVENTS, Fault, FaultTracker
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, Leadership, LeadershipTracker
 from raftcore.trace.run import Run, require_run
@@ -50,8 +52,6 @@ from raftcore.vocabulary.events import (
 )
 from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.membership import Configuration
-from widgets.text.commands import command_text, outcome_text
-from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
 from widgets.thinning import thinned
 from widgets.view_data.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
 from widgets.view_data.server_faults import Direction, ServerFault, server_faults

@@ -5,12 +5,12 @@ is too long.
 import pytest
 from helpers.client_harness import ClientHarness, in_session
 
+from raftcore.texts.commands import outcome_text
+from raftcore.texts.messages import message_text
 from raftcore.vocabulary.commands import Append, Cas, Command
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.messages import ClientReply
 from raftcore.vocabulary.reasons import Reason
-from widgets.text.commands import outcome_text
-from widgets.text.messages import message_text
 
 CAN_FAIL = [(Cas("x", "1", "2"), Reason.MISMATCH), (Append("x", "1"), Reason.TOO_LARGE)]
 

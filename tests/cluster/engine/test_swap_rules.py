@@ -18,12 +18,12 @@ from raftcore.consensus.extensions import stickiness, transfer
 from raftcore.consensus.state import NodeState
 from raftcore.errors import ConfigError, RuleError, ServerNotFound, UnknownRulesError
 from raftcore.recording import Recording
+from raftcore.texts.events import event_text
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.events import Acted
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
-from widgets.text.events import event_text
 
 
 def deny_all(me: NodeState, _request: RequestVote) -> RequestVoteReply:

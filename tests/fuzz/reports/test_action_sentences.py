@@ -10,12 +10,12 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
 from raftcore.fuzz import Counterexample, hunt, silent
 from raftcore.fuzz.reports.story import planned_steps, steps_of
+from raftcore.narration import narrate
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.custom_rule import CustomRule
 from tests.helpers.transfers import SETUP, money_is_kept, transfer
-from widgets.views.narration.sentences import narrate
 
 CODE = re.compile(r"\w\(|[=\[\]{}]|\B'|\b(True|False|None|UNSET)\b|\.\d{4}")
 

@@ -25,6 +25,7 @@ from raftcore.course.grading.cluster_runs import run_that_stops
 from raftcore.course.grading.first_difference import run_before_difference
 from raftcore.course.grading.solution import Solution
 from raftcore.errors import ConfigError, ServerNotFound
+from raftcore.narration import narrate
 from raftcore.vocabulary.actions import Submit, SwapRules
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.events import AppendRefused
@@ -33,7 +34,6 @@ from widgets import Lab, Step, Story
 from widgets.course import try_it
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.dock_pane import dock_pane
-from widgets.views.narration.sentences import narrate
 
 RIGHT = next(function for _, function in solutions("01", "RIGHT"))
 

@@ -11,6 +11,8 @@ from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.consensus.state import NodeState
+from raftcore.narration import narrate
+from raftcore.texts.events import event_text
 from raftcore.trace.view import ClusterView
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
@@ -18,8 +20,6 @@ from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from widgets.play.commands import AskAboutEvent
 from widgets.play.questions import resolve
 from widgets.text.cluster_status import cluster_status
-from widgets.text.events import event_text
-from widgets.views.narration.sentences import narrate
 
 SWITCHES = {
     "pre_vote": r"[Pp]re-?[Vv]ote|hesis 9\.6",

@@ -5,15 +5,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore import Cluster
+from raftcore.narration import narrate
 from raftcore.statemachine.display_text import LONGEST_KEY
 from raftcore.statemachine.sentence_text import describe_entry
+from raftcore.texts.commands import command_text, entry_text
+from raftcore.texts.events import event_text
+from raftcore.texts.format import clip
 from raftcore.vocabulary.commands import Call, Set
 from raftcore.vocabulary.messages import Entry
-from widgets.text.commands import command_text, entry_text
-from widgets.text.events import event_text
-from widgets.text.format import clip
 from widgets.views.commands.command_bar import request_state
-from widgets.views.narration.sentences import narrate
 
 KEY = "/registry/pods/default/nginx-deployment-66b6c48dd5-4jw2p"
 

@@ -9,10 +9,10 @@ from helpers.recorded_runs import every_run, run_of
 
 from raftcore import Cluster
 from raftcore.explain import why_no_leader
+from raftcore.narration import narrate
 from widgets.play.frame import Frame
 from widgets.text.cluster_status import cluster_status
 from widgets.views.drawer.drawer import links_note
-from widgets.views.narration.sentences import narrate
 from widgets.views.ring.ring import links
 
 NUMBER_FIRST = re.compile(r"(?:^|[.?!] |§[\d.]+ )\d")

@@ -3,11 +3,11 @@
 import pytest
 from helpers.mentions import Mentions
 
+from raftcore.texts.events import event_text
+from raftcore.texts.messages import message_text
 from raftcore.vocabulary.events import LeaderRecognized
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.reasons import Reason
-from widgets.text.events import event_text
-from widgets.text.messages import message_text
 
 
 def test_a_wrong_previous_term_at_index_0_is_shown():

@@ -11,17 +11,17 @@ from helpers.view_builders import cluster_view, server
 from raftcore import Cluster
 from raftcore._support.persistent_map import Map
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.narration import narrate
+from raftcore.texts.commands import entry_text, line_text
+from raftcore.texts.events import event_text
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Applied
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.values import encode_value
 from widgets import LivePlot
-from widgets.text.commands import entry_text, line_text
-from widgets.text.events import event_text
 from widgets.view_data.shapes import Space
 from widgets.views.commands.command_bar import request_state
 from widgets.views.log.log_picture import LogPictureLayout
-from widgets.views.narration.sentences import narrate
 from widgets.views.shapes_svg import shapes_svg
 from widgets.views.stores.store_rows import key_row, remark
 from widgets.views.stores.store_table import StoreTable

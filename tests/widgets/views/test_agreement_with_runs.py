@@ -7,11 +7,11 @@ import pytest
 from raftcore import RECIPES, Cluster, Config, Rules
 from raftcore.consensus import InstallSnapshot, has_majority
 from raftcore.facts.reads import lease_span
+from raftcore.narration import narrate
+from raftcore.texts.commands import outcome_text
+from raftcore.texts.quorums import current_quorums
 from raftcore.vocabulary.events import ReadStarted
-from widgets.text.commands import outcome_text
-from widgets.text.quorums import current_quorums
 from widgets.views.commands.command_bar import request_state
-from widgets.views.narration.sentences import narrate
 from widgets.views.sessions.sessions import leases
 from widgets.views.stores.store_rows import remark
 from widgets.views.stores.stores import StoreKeys

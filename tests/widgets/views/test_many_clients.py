@@ -3,11 +3,11 @@
 import pytest
 
 from raftcore import Cluster
+from raftcore.narration import narrate
 from raftcore.vocabulary.events import Committed, MessageSent
 from widgets.view_data.series import BANDS
 from widgets.view_data.window import series_from
 from widgets.views.narration.narration import MAX_LENGTH
-from widgets.views.narration.sentences import narrate
 from widgets.views.space_time.scene import MAX_MESSAGES, scene_of
 
 

@@ -9,11 +9,11 @@ from msgspec.structs import replace
 from raftcore import FIGURE_2, RECIPES, Cluster, Rules, by_hand
 from raftcore.checks import fate_text
 from raftcore.consensus import replication
+from raftcore.texts.commands import cell_key, cell_text
 from raftcore.vocabulary.commands import Append, Set
 from raftcore.vocabulary.membership import Configuration
 from widgets.play.frame_source import without_fates
 from widgets.text.cluster_status import cluster_status
-from widgets.text.commands import cell_key, cell_text
 from widgets.views.log.commit_band import commit_band
 from widgets.views.log.log_grid import log_state
 from widgets.views.log.log_lines import log_lines

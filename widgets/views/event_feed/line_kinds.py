@@ -1,9 +1,9 @@
 """The kinds by which the event feed filters its lines."""
 
+from raftcore.texts.events import PRINTED, STEPS, event_kind
+from raftcore.texts.message_meaning import heartbeat_content, is_bare
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import AnyEvent, MessageDropped, MessageSent
-from widgets.play.message_meaning import heartbeat_content, is_bare
-from widgets.text.events import PRINTED, STEPS, event_kind
 
 HEARTBEATS = "idle heartbeats"
 """The kind of idle heartbeats and their replies. The feed hides it until a person asks for it."""

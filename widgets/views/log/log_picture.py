@@ -12,14 +12,14 @@ from functools import partial
 from itertools import accumulate
 from math import ceil
 
+from raftcore.texts.commands import cell_text, checksum_suffix, line_text, server_ranges
+from raftcore.texts.format import clip
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.palette import ON_DEEP, term_deep, term_tint
 from widgets.text.cluster_status import lacks_majority
-from widgets.text.commands import cell_text, checksum_suffix, line_text, server_ranges
-from widgets.text.format import clip
 from widgets.view_data.shapes import (
     MARGIN_PX,
     VALUE_LINES,

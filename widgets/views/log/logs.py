@@ -15,15 +15,15 @@ from raftcore._support.last_call import cache_last_call
 from raftcore.explain.fates import Fate, entry_fate, fate_wordings, may_have_lost
 from raftcore.facts.logs import first_conflict, holds
 from raftcore.facts.reach import can_commit, connected_groups, cut_off_from_majority
+from raftcore.texts.commands import line_text, server_ranges
+from raftcore.texts.format import clip
+from raftcore.texts.quorums import shown_configuration
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.text.commands import line_text, server_ranges
-from widgets.text.format import clip
-from widgets.text.quorums import shown_configuration
 
 LONGEST_LOST_COMMAND = 40
 SHORT_LOST_COMMAND = 18

@@ -5,9 +5,9 @@ from functools import cache, partial
 from itertools import accumulate, zip_longest
 from math import ceil
 
+from raftcore.texts.commands import line_text
 from raftcore.vocabulary.basic_types import Index
 from widgets.palette import term_tint
-from widgets.text.commands import line_text
 from widgets.view_data.shapes import MARGIN_PX, Box, Shape, Space, Text
 from widgets.views.log.constants import LONGEST_BOLD_VALUE, NOTE_SHARE, RED_FATES, STRUCK_FATES
 from widgets.views.log.line_choice import LineChoice, is_write

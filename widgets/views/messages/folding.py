@@ -6,6 +6,7 @@ a fact about the message, and never claims that it has no effect.
 
 from collections.abc import Hashable, Iterable
 
+from raftcore.texts.message_meaning import repeat_key
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import MessageSent
@@ -16,7 +17,6 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from widgets.play.message_meaning import repeat_key
 
 OLDER_TERM = "older term than its receiver"
 ELECTION_OVER = "its candidate has stopped asking"

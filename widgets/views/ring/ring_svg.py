@@ -11,15 +11,14 @@ from math import atan2, cos, degrees, dist, pi, sin
 
 from raftcore.facts.reach import sides
 from raftcore.facts.tallies import seeks_pre_votes, wins_as_raft
-from raftcore.staging import HOLDING_DELAY_MS
+from raftcore.texts.quorums import current_quorums, shown_configuration
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
-from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.link_state import HOLDING_DELAY_MS, Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.regions import region_of
 from widgets.palette import LIGHT, ON_DEEP, term_colour, term_deep, term_line_colour
 from widgets.text.cluster_status import chances, lacks_majority
-from widgets.text.quorums import current_quorums, shown_configuration
 from widgets.views.ring.constants import CAN_WIN, CANNOT_WIN, MEMBER_NOTES, PAUSED_NOTE
 from widgets.views.ring.servers import groups_of, membership_state, missing_votes, place
 from widgets.views.ring.words import term_of

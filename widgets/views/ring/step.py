@@ -1,8 +1,8 @@
 """What the ring shows of a step's subject. step.js draws it."""
 
+from raftcore.texts.quorums import voters_text
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from widgets.text.quorums import voters_text
 from widgets.views.ring.state import CountState
 from widgets.views.subject import Count, Subject
 

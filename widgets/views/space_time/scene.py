@@ -10,6 +10,8 @@ from typing import NamedTuple, cast
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.texts.events import event_participants, event_text
+from raftcore.texts.messages import message_text
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import (
@@ -19,8 +21,6 @@ from raftcore.vocabulary.events import (
     MessageRescheduled,
     MessageSent,
 )
-from widgets.text.events import event_participants, event_text
-from widgets.text.messages import message_text
 from widgets.views.event_feed.event_feed import hidden_events
 from widgets.views.ring.words import term_of
 from widgets.views.space_time.state import EventPointState, SentMessageState

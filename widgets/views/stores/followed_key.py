@@ -1,12 +1,12 @@
 """Chooses the key that the stores' table keeps in sight."""
 
 from raftcore.facts.logs import holds
+from raftcore.narration.moment import Moment
 from raftcore.vocabulary.commands import Command, Get, KeyCommand
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.membership import Configuration
 from widgets.play.frame import Frame
 from widgets.views.narration.narration import narration_of
-from widgets.views.narration.sentences.moment import Moment
 from widgets.views.stores.stores import StoreKeys
 
 LOOP_ROUNDS = 3

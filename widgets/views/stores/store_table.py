@@ -11,9 +11,9 @@ from itertools import chain, islice
 from msgspec import Struct
 
 from raftcore._support.natural_order import natural_sort_key
+from raftcore.texts.commands import server_ranges
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import counted
-from widgets.text.commands import server_ranges
 from widgets.view_data.shapes import (
     MARGIN_PX,
     VALUE_LINES,

@@ -14,6 +14,7 @@ from raftcore._support.persistent_map import Map
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import NamedEntry, Violation
 from raftcore.staging import MANUAL_ELECTIONS, by_hand, elect, settle
+from raftcore.texts.commands import cell_text, command_text
 from raftcore.trace.view import ClusterView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import FollowerState, Role
 from raftcore.vocabulary.commands import OpenSession, Set
@@ -23,7 +24,6 @@ from raftcore.vocabulary.messages import Entry
 from widgets.page.log_history import LogHistory
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport, RunChecker, ViolationReport
-from widgets.text.commands import cell_text, command_text
 from widgets.views.log.log_grid import LogGrid, entry_state, evidence, log_state
 from widgets.views.log.log_lines import log_lines
 from widgets.views.log.log_svg import log_svg

@@ -9,6 +9,7 @@ from helpers.mentions import Mentions
 from helpers.recorded_runs import every_run, run_of
 
 from raftcore import FIGURE_2, RECIPES, Cluster, by_hand
+from raftcore.narration import narrate
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FollowerState
@@ -18,7 +19,6 @@ from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from widgets.play.frame import Frame
 from widgets.play.notable_events import MOST_PIECES, NotableEvents
 from widgets.views.narration.narration import narrated_position
-from widgets.views.narration.sentences import narrate
 
 
 def notable_events_of(trace: Trace) -> NotableEvents:

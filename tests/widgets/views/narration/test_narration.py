@@ -15,12 +15,12 @@ from wording.judge import Findings
 from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.cluster.control.scripting import run_until_view
 from raftcore.consensus import replication
+from raftcore.narration import SENTENCES, Narration, beginning, narrate
 from raftcore.staging import by_hand
+from raftcore.texts.events import event_text
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
-from widgets.text.events import event_text
-from widgets.views.narration.sentences import SENTENCES, Narration, beginning, narrate
 
 MOMENTS = 250
 """Moments of each random run: to compute the views around them takes most of the time."""

@@ -9,12 +9,12 @@ from helpers.mentions import Mentions
 from wording.runs import random_run
 
 from raftcore import FIGURE_2, Cluster, Rules
+from raftcore.narration import narrate
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
 from widgets.play.notable_events import NotableEvents
-from widgets.views.narration.sentences import narrate
 
 SEEDS = range(60)
 S = r"(S\d+)"

@@ -7,6 +7,7 @@ from helpers.mentions import Mentions
 
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.narration import beginning
 from raftcore.staging import by_hand
 from widgets import Lab, StatusLine
 from widgets.play.branch import Branch
@@ -15,7 +16,6 @@ from widgets.play.frame_source import FrameSource
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.views.narration.narration import NarrationLine
-from widgets.views.narration.sentences import beginning
 
 
 @pytest.fixture

@@ -10,8 +10,8 @@ from helpers.opaque_raft import OpaqueRaft
 from helpers.seeds import seeds
 
 from raftcore import Cluster
+from raftcore.narration import narrate
 from raftcore.vocabulary.events import Committed
-from widgets.views.narration.sentences import narrate
 
 ENTRIES = re.compile(r"entr(?:y|ies) (\d+)(?:–(\d+))?")
 

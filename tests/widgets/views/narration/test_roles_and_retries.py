@@ -8,11 +8,11 @@ from helpers.mentions import Mentions
 from helpers.recorded_runs import every_run, run_of
 
 from raftcore import FIGURE_2, AppendEntries, Cluster
-from raftcore.staging import HOLDING_DELAY_MS
+from raftcore.narration import narrate
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import Committed, Crashed, Halted, RoleChanged
+from raftcore.vocabulary.link_state import HOLDING_DELAY_MS
 from widgets.play.notable_events import NotableEvents
-from widgets.views.narration.sentences import narrate
 
 ROLE_WORDS = {
     "follower": "(?:a follower|followers|steps down)",

@@ -9,12 +9,12 @@ import pytest
 
 from raftcore import FIGURE_2, PRODUCTION, RECIPES, Cluster, Rules
 from raftcore.consensus import replication
+from raftcore.narration import narrate
 from raftcore.staging import NO_TIMEOUTS, with_logs
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import MessageSent, VoteGranted
 from widgets.play.branch import Branch
 from widgets.views.log.commit_band import commit_band
-from widgets.views.narration.sentences import narrate
 from widgets.views.ring.servers import membership_state, server_state
 from widgets.views.ring.state import ServerState
 

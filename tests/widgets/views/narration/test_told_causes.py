@@ -5,11 +5,11 @@ import pytest
 from raftcore import FIGURE_2, PRODUCTION, RECIPES, Cluster, Rules, by_hand
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus import replication
+from raftcore.narration import narrate
 from raftcore.staging import NO_TIMEOUTS, with_logs
 from widgets import Lab
 from widgets.play.player import Player
 from widgets.views.narration.narration import NarrationLine
-from widgets.views.narration.sentences import narrate
 
 
 def clicks(cluster: Cluster, count: int, compared: Cluster | None = None) -> list[str]:

@@ -13,6 +13,7 @@ from raftcore import PRODUCTION, Cluster
 from raftcore._support.persistent_map import Map
 from raftcore.cluster.control.scripting import run_until_view
 from raftcore.errors import ControlError
+from raftcore.texts.events import event_text
 from raftcore.trace.view import ProgressView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, Role
@@ -34,7 +35,6 @@ from widgets.play.frame import Frame
 from widgets.play.player_commands import handle_command
 from widgets.play.run_adapter import ClusterAdapter
 from widgets.text.cluster_status import cluster_status
-from widgets.text.events import event_text
 from widgets.views.ring.ring import Ring
 
 JOINT = Configuration(("S1", "S2", "S3"), ("S1", "S4", "S5"), ("S6",))

@@ -7,10 +7,10 @@ from helpers.waiting import wait_until
 
 from raftcore import PRODUCTION, Cluster, Config, diff
 from raftcore.course import CHALLENGES, ChallengeSpec, verify
+from raftcore.narration import narrate
 from raftcore.vocabulary.actions import EXTENSION_NAMES
 from widgets import Lab, Replay
 from widgets.course import Challenge
-from widgets.views.narration.sentences import narrate
 from widgets.views.settings.settings_panel import SettingsPanel
 from widgets.views.settings.timing import timing_requirement_text
 

@@ -11,15 +11,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore.facts.outcomes import deletion_at
-from raftcore.trace.trace import Trace
-from raftcore.trace.view import ClusterView
-from raftcore.vocabulary import events
-from raftcore.vocabulary.actions import Crash, CreateServer, Submit
-from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.known import Known
-from raftcore.vocabulary.wording import counted, entries_text, join_with_and
-from widgets.text.commands import command_text, done_text
-from widgets.views.narration.sentences import (
+from raftcore.narration import (
     clients,
     deliveries,
     elections,
@@ -28,7 +20,15 @@ from widgets.views.narration.sentences import (
     refusals,
     replication,
 )
-from widgets.views.narration.sentences.moment import EventContext, Moment, Narration, split_citation
+from raftcore.narration.moment import EventContext, Moment, Narration, split_citation
+from raftcore.texts.commands import command_text, done_text
+from raftcore.trace.trace import Trace
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary import events
+from raftcore.vocabulary.actions import Crash, CreateServer, Submit
+from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.known import Known
+from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 
 __all__ = ["Narration", "beginning", "narrate"]
 

@@ -12,18 +12,18 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from raftcore.facts.tallies import COMMIT_RULES, VOTE_COUNT_RULES
-from raftcore.staging import HOLDING_DELAY_MS
+from raftcore.narration.moment import EventContext, Moment, Narration
+from raftcore.texts.commands import action_text, change_text, command_text
+from raftcore.texts.faults import CUT, cut_links, disk_fault_texts, link_change, link_fault_texts
+from raftcore.texts.format import clip
+from raftcore.texts.messages import message_name
+from raftcore.texts.quorums import shown_configuration
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.link_state import HOLDING_DELAY_MS
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
-from widgets.text.commands import action_text, change_text, command_text
-from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_change, link_fault_texts
-from widgets.text.format import clip
-from widgets.text.messages import message_name
-from widgets.text.quorums import shown_configuration
-from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
 
 
 def crashed(event: events.Crashed, context: EventContext) -> Narration:

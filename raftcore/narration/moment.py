@@ -9,6 +9,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.facts.steps import Step, step_at
+from raftcore.texts.faults import link_change
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.actions import Action, SetConfig, SetLink
@@ -23,7 +24,6 @@ from raftcore.vocabulary.events import (
     RoleChanged,
 )
 from raftcore.vocabulary.link_state import Link
-from widgets.text.faults import link_change
 
 MAX_EVENTS = 1_000
 """The maximum number of simultaneous events to read. Even a busy cluster has far fewer."""

@@ -9,6 +9,9 @@ from math import inf
 from raftcore.explain.refusal import loss_clause, reason_text
 from raftcore.facts.bursts import waits_for_disk
 from raftcore.facts.logs import has_same_entry
+from raftcore.narration.moment import EventContext, Narration
+from raftcore.texts.commands import command_text
+from raftcore.texts.messages import message_name
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Index, Role
@@ -31,9 +34,6 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import counted
-from widgets.text.commands import command_text
-from widgets.text.messages import message_name
-from widgets.views.narration.sentences.moment import EventContext, Narration
 
 SECTIONS: dict[type[Message], str] = {
     RequestVote: "§5.2",

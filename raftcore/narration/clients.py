@@ -4,13 +4,13 @@ Each function narrates one type of event. Its `context` has the other events of 
 the cluster's state. `uses(rule)` is false if the user has replaced that rule.
 """
 
+from raftcore.narration.moment import EventContext, Narration
 from raftcore.statemachine.display_text import key_text, value_text
+from raftcore.texts.commands import command_text
+from raftcore.texts.format import clip
 from raftcore.vocabulary import events
 from raftcore.vocabulary.commands import Call, Get, OpenSession, ReadMode
 from raftcore.vocabulary.messages import ClientRequest
-from widgets.text.commands import command_text
-from widgets.text.format import clip
-from widgets.views.narration.sentences.moment import EventContext, Narration
 
 READS = {
     ReadMode.LEASE: "at once, since its lease has not ended by its own clock. Thesis 6.4.1",

@@ -11,6 +11,8 @@ from typing import assert_never
 from raftcore._support.printable import printable
 from raftcore.explain.refusal import reason_suffix, reason_text
 from raftcore.statemachine.display_text import value_text
+from raftcore.texts.commands import command_text, commands_text
+from raftcore.texts.format import clip
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
@@ -32,8 +34,6 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.opaque_notes import first_commands
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import counted
-from widgets.text.commands import command_text, commands_text
-from widgets.text.format import clip
 
 _LONGEST_OPAQUE_VALUE = 12
 """How many characters of each value are shown in the commands of an opaque message."""

@@ -3,11 +3,11 @@
 from collections.abc import Callable
 from typing import Any
 
+from raftcore.narration import elections, faults, replication
+from raftcore.narration.moment import EventContext, Narration
+from raftcore.texts.events import event_text
 from raftcore.vocabulary import events
 from raftcore.vocabulary.wording import entries_text
-from widgets.text.events import event_text
-from widgets.views.narration.sentences import elections, faults, replication
-from widgets.views.narration.sentences.moment import EventContext, Narration
 
 
 def applied(event: events.Committed, context: EventContext) -> Narration:

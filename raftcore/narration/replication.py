@@ -12,6 +12,14 @@ from raftcore.facts.logs import has_entry, has_same_entry
 from raftcore.facts.outcomes import Committed, append_at, commit_at, deletion_at
 from raftcore.facts.tallies import Tally, commits_as_raft, confirmations
 from raftcore.facts.verdicts import verdict
+from raftcore.narration.moment import (
+    EventContext,
+    Narration,
+    about_step,
+    split_citation,
+)
+from raftcore.texts.commands import command_text
+from raftcore.texts.quorums import needs_wordings, voters_text
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
@@ -29,14 +37,6 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.wording import entries_text, join_with_and
-from widgets.text.commands import command_text
-from widgets.text.quorums import needs_wordings, voters_text
-from widgets.views.narration.sentences.moment import (
-    EventContext,
-    Narration,
-    about_step,
-    split_citation,
-)
 
 MAX_NAMED = 3
 """A sentence names at most this many clients. If there are more, it counts them."""

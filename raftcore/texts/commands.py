@@ -10,6 +10,7 @@ from raftcore._support.printable import printable
 from raftcore.explain.refusal import reason_suffix
 from raftcore.statemachine.command_text import format_command
 from raftcore.statemachine.display_text import LONGEST_KEY, key_text, value_text, whole_command_text
+from raftcore.texts.format import LONGEST_DETAIL, clip, span
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import (
@@ -30,7 +31,6 @@ from raftcore.vocabulary.messages import (
     Entry,
 )
 from raftcore.vocabulary.wording import describe_configuration, join_with_and
-from widgets.text.format import LONGEST_DETAIL, clip, span
 
 MAX_ARGUMENTS = 6
 """How many arguments of a custom command are shown."""

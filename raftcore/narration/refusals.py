@@ -4,11 +4,11 @@ from msgspec.structs import replace
 
 from raftcore.explain.refusal import refusal_sentence
 from raftcore.facts.refusals import is_refusal, refusal_at
+from raftcore.narration.moment import EventContext, Narration
+from raftcore.texts.message_meaning import is_refusal_without_reason
 from raftcore.vocabulary import events
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import ClientRequest
-from widgets.play.message_meaning import is_refusal_without_reason
-from widgets.views.narration.sentences.moment import EventContext, Narration
 
 
 def refused(event: events.Event, context: EventContext) -> Narration:

@@ -10,6 +10,17 @@ from typing import Any
 from raftcore._support.printable import printable
 from raftcore.explain.refusal import reason_text
 from raftcore.statemachine.display_text import key_text, value_text
+from raftcore.texts.commands import (
+    action_text,
+    call_failure_suffix,
+    command_text,
+    commands_text,
+    outcome_text,
+    timing_text,
+)
+from raftcore.texts.faults import disk_fault_texts, halt_text, link_fault_texts
+from raftcore.texts.format import clip, span
+from raftcore.texts.messages import message_text
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.actions import EXTENSION_NAMES
@@ -18,17 +29,6 @@ from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.wording import counted, describe_configuration, entries_text
-from widgets.text.commands import (
-    action_text,
-    call_failure_suffix,
-    command_text,
-    commands_text,
-    outcome_text,
-    timing_text,
-)
-from widgets.text.faults import disk_fault_texts, halt_text, link_fault_texts
-from widgets.text.format import clip, span
-from widgets.text.messages import message_text
 
 MAX_LISTED = 4
 """The maximum number of entries or changes that one line names."""

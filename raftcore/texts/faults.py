@@ -1,11 +1,11 @@
 """Faults of links and disks in a few words."""
 
+from raftcore.texts.format import span
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import SetLink, given_fields
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.wording import counted
-from widgets.text.format import span
 
 CUT = "cut"
 FULL_DISK = "the disk is full"

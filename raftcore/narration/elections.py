@@ -13,6 +13,9 @@ from raftcore.facts.outcomes import step_down_at, win_at
 from raftcore.facts.steps import Step, Timeout
 from raftcore.facts.tallies import arrived_votes, seeks_pre_votes, split_vote, votes
 from raftcore.facts.verdicts import verdict
+from raftcore.narration.moment import EventContext, Narration, about_step
+from raftcore.texts.messages import message_name
+from raftcore.texts.quorums import voters_text
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId
@@ -20,9 +23,6 @@ from raftcore.vocabulary.extension_messages import PreVoteReply, TimeoutNow
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import join_with_and
-from widgets.text.messages import message_name
-from widgets.text.quorums import voters_text
-from widgets.views.narration.sentences.moment import EventContext, Narration, about_step
 
 
 def leader_elected(event: events.RoleChanged, context: EventContext) -> Narration | None:

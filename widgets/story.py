@@ -13,7 +13,6 @@ from raftcore.arguments.paths import check_export_path
 from raftcore.arguments.public import public_class
 from raftcore.arguments.scalars import int_argument
 from raftcore.checks.monitor import check_trace
-from raftcore.cluster.control.run_control import control_of
 from raftcore.cluster.control.run_switching import public_cluster
 from raftcore.errors import ConfigError
 from raftcore.trace.handle import fixed_run, is_same_run
@@ -48,8 +47,9 @@ class Story:
         title: The heading, in plain text.
         run: A cluster or a recording that has reached the last step.
         steps: One or more steps, in chronological order. By default, the lab tells the run so far
-            by itself, and stops at each election. For the cluster of `what_breaks`, it also stops
-            at the departures from Raft and at the harm.
+            by itself, with a step for each action and each new leader, and for the events that
+            matter most. For the cluster of `what_breaks`, it also stops at the departures from Raft
+            and at the harm.
 
     Raises:
         ConfigError: An argument is invalid, or a step does not fit the run.
@@ -68,7 +68,7 @@ class Story:
     def __init__(self, title: str, run: Run, steps: Sequence[Step] | None = None) -> None:
         self.title = check_text("title", title)
         require_run(run)
-        step_list = _steps_by_term(run) if steps is None else as_list(steps)
+        step_list = _told_steps(run) if steps is None else as_list(steps)
         if not step_list or not all(isinstance(step, Step) for step in step_list):
             raise ConfigError(
                 f"steps={short_repr(steps)} must be a list of one or more steps, such as "
@@ -148,21 +148,31 @@ class Story:
         display(self.lab())
 
 
-def _steps_by_term(run: Run) -> list[Step]:
+def _told_steps(run: Run) -> list[Step]:
     # A lab opens faster without the tools for testing.
-    from raftcore.told_runs.chapter import captions  # noqa: PLC0415
-    from raftcore.told_runs.teller import tell_terms, violation_notes  # noqa: PLC0415
+    from raftcore.told_runs.teller import (  # noqa: PLC0415
+        captions,
+        own_captions,
+        tell_with_violations,
+    )
 
-    timed_texts = list(control_of(run).captions) if isinstance(run, Cluster) else []
-    told_ms = timed_texts[-1][0] if timed_texts else -inf  # The cluster may have run on since then.
-    notes = violation_notes(check_trace(run.trace, run.scenario.config))
-    passages = captions(tell_terms(run.trace, notes=notes))
-    timed_texts += [
-        (passage.at_ms, passage.text) for passage in passages if passage.at_ms > told_ms
-    ]
-    if not timed_texts:
+    trace = run.trace
+    first_captions = own_captions.get(trace, [])
+    told_ms = first_captions[-1].at_ms if first_captions else -inf  # The run may have gone on.
+    passages = tell_with_violations(trace, check_trace(trace, run.scenario.config))
+    steps = []
+    for caption in [*first_captions, *captions(it for it in passages if it.at_ms > told_ms)]:
+        servers = trace.view_at(caption.at_ms).servers
+        names = [name for name in caption.servers if name in servers]
+        # An entry can be marked only if it is still in the log at the end of the moment.
+        has_entry = bool(names) and 0 < caption.entry <= servers[names[0]].log.last_index
+        entry = caption.entry if has_entry else None
+        steps.append(
+            Step(caption.at_ms, caption.text, show=("ring", "logs"), servers=names, entry=entry)
+        )
+    if not steps:
         raise ConfigError("this run has no election yet, so there is nothing to tell; let it run")
-    return [Step(at_ms, caption, show=("ring", "logs")) for at_ms, caption in timed_texts]
+    return steps
 
 
 def _step_problem(run: Run, step: Step, earliest_ms: float) -> str:

@@ -3,9 +3,12 @@
 The events of one simulated time form a `Moment`. `SENTENCES` picks its most important event, and a
 function in one of the other modules describes it. That function also looks at the neighbouring
 events, so that one sentence can cover the vote that arrives, the majority, and the new leader.
+
+A lab shows `narrate` for its present. A told run chooses its events, and calls `narrate_events`.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
+from itertools import groupby, islice
 from typing import Any
 
 from msgspec.structs import replace
@@ -20,17 +23,19 @@ from raftcore.narration import (
     refusals,
     replication,
 )
-from raftcore.narration.moment import EventContext, Moment, Narration, split_citation
-from raftcore.texts.commands import command_text, done_text
+from raftcore.narration.background import background
+from raftcore.narration.moment import MAX_EVENTS, EventContext, Moment, Narration, split_citation
+from raftcore.texts.commands import change_text, command_text
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.actions import Crash, CreateServer, Submit
+from raftcore.vocabulary.actions import Action, CreateServer, Partition, SetConfig, SetLink, Submit
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.known import Known
+from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 
-__all__ = ["Narration", "beginning", "narrate"]
+__all__ = ["Narration", "beginning", "narrate", "narrate_events"]
 
 MAX_MOMENTS = 50
 """How many moments to search backwards for an event worth narrating."""
@@ -125,32 +130,74 @@ def narrate(trace: Trace, position: int, *, hides_fates: bool = False) -> Narrat
     return beginning(trace.view_after(position))
 
 
+def narrate_events(
+    trace: Trace, positions: Sequence[int], *, only_logs: bool = False
+) -> Iterator[tuple[int, Narration]]:
+    """The sentences for the events at these ascending positions, for a reader who sees only those.
+
+    Each has its background in place of its aside. An event has no sentence of its own if another
+    one's covers it, as for servers that crash together.
+    """
+    named_entries: set[Entry] = set()
+    for _, group in groupby(positions, key=lambda position: trace[position].at_ms):
+        told_sentences: set[str] = set()
+        for context, narration in reversed([*_own_narrations(trace, [*group], only_logs)]):
+            event = trace[context.position]
+            text, citation = split_citation(narration.text.replace(narration.aside, "", 1))
+            sentences = [f"{text}.", *background(event, context, named_entries)]
+            if sentences[0] not in told_sentences:
+                text = " ".join(it for it in sentences if it not in told_sentences)
+                told_sentences.update(sentences)
+                yield context.position, replace(narration, text=text + citation)
+
+
+def _own_narrations(
+    trace: Trace, positions: Sequence[int], only_logs: bool
+) -> Iterator[tuple[EventContext, Narration]]:
+    """The narrations of simultaneous events, from the last one, which may cover earlier actions."""
+    covered_ids: set[int] = set()
+    for position in reversed(positions):
+        event = trace[position]
+        if isinstance(event, events.Acted) and id(event.action) in covered_ids:
+            continue
+        moment = Moment(trace, _end_of_consequences(trace, position), only_logs=only_logs)
+        if isinstance(event, events.Crashed) and id(moment.action) in covered_ids:
+            continue
+        yield from islice(_narrations(moment, [position - moment.first]), 1)
+        if isinstance(event, events.Acted | events.Crashed):
+            covered_ids.update(map(id, faults.told_together(moment)))
+
+
+def _end_of_consequences(trace: Trace, position: int) -> int:
+    """The position of the next action at this event's time, or else of the first later event."""
+    end = min(trace.position_at(trace[position].at_ms), position + MAX_EVENTS // 2)
+    later = enumerate(trace[position + 1 : end], position + 1)
+    return next((place for place, event in later if isinstance(event, events.Acted)), end)
+
+
 def _with_other_actions(text: str, moment: Moment) -> str:
     """Add the other actions at the same time, so that no fault is overlooked."""
-    omitted_types: tuple[type, ...] = (CreateServer,)
-    if faults.crashed_together(moment):
-        omitted_types += (Crash,)
-    told_changes = faults.changed_together(moment)
+    told_actions = faults.told_together(moment)
     other_actions = [
         action
         for action in moment.other_actions
-        if not isinstance(action, omitted_types) and action not in told_changes
+        if not isinstance(action, CreateServer) and action not in told_actions
     ]
     if not other_actions:
         return text
     # If there are too many, faults are named rather than clients' commands.
     other_actions.sort(key=lambda action: not isinstance(action, Submit))
     named_actions = other_actions[-MAX_ACTIONS:]
-    earlier_texts = [
-        done_text(action) for action in named_actions if not isinstance(action, Submit)
-    ]
+    earlier_texts = dict.fromkeys(
+        _past_text(action) for action in named_actions if not isinstance(action, Submit)
+    )
     command_texts = [_submit_text(action) for action in named_actions if isinstance(action, Submit)]
     text, citation = split_citation(text)
     if earlier_texts:
         text += f". Just before: {', '.join(earlier_texts)}"
     if command_texts:
         text += f". At the same time: {', '.join(command_texts)}"
-    unnamed_count = len(other_actions) - len(named_actions)
+    unnamed_count = len(other_actions) - len(earlier_texts) - len(command_texts)
     if unnamed_count:
         text += f", and {counted(unnamed_count, 'more action')}"
     return f"{text}.{citation}"
@@ -175,27 +222,42 @@ def _with_other_changes(narration: Narration, event: events.Event, moment: Momen
     return replace(narration, text=f"{text}. Also, {join_with_and(clauses)}.{citation}")
 
 
+def _past_text(action: Action) -> str:
+    match action:
+        case SetConfig():
+            return change_text(action)
+        case Partition():
+            return "a new partition began"
+        case SetLink():
+            return f"the link from {action.source} to {action.target} changed"
+    return action.past_label() or action.describe()
+
+
 def _submit_text(action: Submit) -> str:
     return f"{action.client} asks to {command_text(action.command)}"
 
 
 def _narrate_moment(moment: Moment) -> Narration | None:
-    """The first sentence in SENTENCES that applies, for the latest event to which it applies."""
-    places: dict[type, list[int]] = {}
-    for place, event in enumerate(moment.events):
-        places.setdefault(type(event), []).append(place)
+    for context, narration in _narrations(moment, range(len(moment.events))):
+        event = moment.events[context.place]
+        refusal = refusals.position_of(event, context)
+        return _with_other_changes(replace(narration, refusal=refusal), event, moment)
+    return None
+
+
+def _narrations(moment: Moment, places: Sequence[int]) -> Iterator[tuple[EventContext, Narration]]:
+    """The sentences that apply to these events, in the order of SENTENCES, and the latest first."""
+    places_by_kind: dict[type, list[int]] = {}
+    for place in places:
+        places_by_kind.setdefault(type(moment.events[place]), []).append(place)
     for kind, default_sentence in SENTENCES:
-        if kind not in places:
+        if kind not in places_by_kind:
             continue
         sentence_of = default_sentence
         # Another Raft may report too little for the usual sentence, so use a more cautious one.
         if default_sentence in opaque.REPLACEMENTS and moment.after.known < Known.FIGURE_2:
             sentence_of = opaque.REPLACEMENTS[default_sentence]
-        for place in reversed(places[kind]):
-            event = moment.events[place]
+        for place in reversed(places_by_kind[kind]):
             context = EventContext(moment, place)
-            narration = sentence_of(event, context)
-            if narration is not None:
-                narration = replace(narration, refusal=refusals.position_of(event, context))
-                return _with_other_changes(narration, event, moment)
-    return None
+            if narration := sentence_of(moment.events[place], context):
+                yield context, narration

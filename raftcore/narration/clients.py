@@ -9,7 +9,7 @@ from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.texts.commands import command_text
 from raftcore.texts.format import clip
 from raftcore.vocabulary import events
-from raftcore.vocabulary.commands import Call, Get, OpenSession, ReadMode
+from raftcore.vocabulary.commands import Append, Call, Get, OpenSession, ReadMode
 from raftcore.vocabulary.messages import ClientRequest
 
 READS = {
@@ -25,26 +25,31 @@ def completed(event: events.Completed, context: EventContext) -> Narration:
 
 
 def _outcome_text(event: events.Completed, context: EventContext) -> str:
-    command = command_text(event.command, 18)
     if event.ok is None:
+        command = command_text(event.command, 18)
         if event.attempts == 0:
             reason = f"it could not open a session, and never sent “{command}”"
         else:
             reason = f"nobody told it whether “{command}” was carried out"
-        text = f"{event.client} gives up after {event.latency_ms:,.0f} ms: {reason}."
-    elif isinstance(event.command, Get):
+        return f"{event.client} gives up after {event.latency_ms:,.0f} ms: {reason}."
+    warning = _stale_text(event, event.command.key, context) if type(event.command) is Get else ""
+    return f"{event.client} is told that {answer_clause(event)}.{warning}"
+
+
+def answer_clause(event: events.Completed) -> str:
+    """What a client is told, such as "x is 1" or "“SET x 1” was carried out"."""
+    if isinstance(event.command, Get):
         value = "has no value" if event.value is None else f"is {value_text(event.value, 30)}"
-        warning = _stale_text(event, event.command.key, context)
-        text = f"{event.client} is told that {key_text(event.command.key)} {value}.{warning}"
-    else:
-        outcome = "was carried out" if event.ok else "failed and changed nothing"
-        if isinstance(event.command, Call) and event.value is not None:
-            if event.ok:
-                outcome = f"returned {value_text(event.value, 40)}"
-            elif event.value:
-                outcome += f": {clip(event.value, 40)}"
-        text = f"{event.client} is told that “{command}” {outcome}."
-    return text
+        return f"{key_text(event.command.key)} {value}"
+    outcome = "was carried out" if event.ok else "failed and changed nothing"
+    if isinstance(event.command, Call) and event.value is not None:
+        if event.ok:
+            outcome = f"returned {value_text(event.value, 40)}"
+        elif event.value:
+            outcome += f": {clip(event.value, 40)}"
+    elif isinstance(event.command, Append) and event.ok and event.value is not None:
+        outcome += f", with the result {value_text(event.value, 30)}"
+    return f"“{command_text(event.command, 18)}” {outcome}"
 
 
 def _stale_text(event: events.Completed, key: str, context: EventContext) -> str:
@@ -73,12 +78,15 @@ def invoked(event: events.Invoked, context: EventContext) -> Narration:
     request = next(iter(context.later(events.MessageSent, event.client)), None)
     command = command_text(event.command, 18)
     if request is None:
-        return Narration(f"{opening}{event.client} wants to {command}. §8", (event.client,))
+        text = f"{opening}{event.client} wants to {command}. §8"
+        return Narration(text, (event.client,), aside=opening)
     if isinstance(request.message, ClientRequest) and request.message.command == OpenSession():
         text = f"{event.client} wants to {command}, and first asks {request.target} for a session."
     else:
         text = f"{event.client} asks {request.target} to {command}."
-    return Narration(f"{opening}{text} §8", (event.client, request.target), request.id)
+    return Narration(
+        f"{opening}{text} §8", (event.client, request.target), request.id, aside=opening
+    )
 
 
 def retried(event: events.MessageSent, context: EventContext) -> Narration | None:

@@ -9,12 +9,12 @@ from math import inf
 from raftcore.explain.refusal import loss_clause, reason_text
 from raftcore.facts.bursts import waits_for_disk
 from raftcore.facts.logs import has_same_entry
-from raftcore.narration.moment import EventContext, Narration
+from raftcore.narration.moment import MAX_EVENTS, EventContext, Narration
 from raftcore.texts.commands import command_text
 from raftcore.texts.messages import message_name
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.basic_types import Index, Role
+from raftcore.vocabulary.basic_types import Address, Index, Role
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
@@ -271,8 +271,28 @@ def sent(event: events.MessageSent, context: EventContext) -> Narration:
             (event.source, event.target),
             event.id,
         )
-    text = (
-        f"{event.source} sends {event.target} its {message_name(event.message)}. "
-        f"{section(event.message)}"
-    ).rstrip()
-    return Narration(text, (event.source, event.target), event.id)
+    text = f"{event.source} sends {event.target} its {message_name(event.message)}"
+    if isinstance(event.message, TimeoutNow) and _was_sent_before(event, context):
+        text += " again"
+    text += f"{futility_clause(event.source, event.target, context)}. {section(event.message)}"
+    return Narration(text.rstrip(), (event.source, event.target), event.id)
+
+
+def _was_sent_before(event: events.MessageSent, context: EventContext) -> bool:
+    """Whether such a message was sent recently, at an earlier time."""
+    first = context.moment.trace.position_before(event.at_ms)
+    return any(
+        isinstance(earlier, events.MessageSent)
+        and type(earlier.message) is type(event.message)
+        and (earlier.source, earlier.target) == (event.source, event.target)
+        for earlier in context.moment.trace[max(first - MAX_EVENTS, 0) : first]
+    )
+
+
+def futility_clause(source: Address, target: Address, context: EventContext) -> str:
+    """A clause on why a message that is sent now finds no receiver; "" if it may arrive."""
+    view = context.after
+    if target in view.servers and not view.servers[target].alive:
+        return f", but {target} is down"
+    link = view.links.get((source, target))
+    return f", but the link to {target} is cut" if link and not link.up else ""

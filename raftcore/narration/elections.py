@@ -181,13 +181,13 @@ def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | 
     text = f"{event.server} votes for {event.candidate} in term {event.term}"
     if objection := _objection_text(event, context.step):
         return Narration(f"{text}, although {objection}", (event.server, event.candidate))
-    text += "."
+    aside = ""
     candidate = context.after.servers.get(event.candidate)
     if candidate and candidate.role is Role.CANDIDATE and candidate.current_term == event.term:
         count = voters_text(arrived_votes(candidate))
         # The sentence may stay after the vote has arrived, so the count is in the past tense.
-        text += f" A vote counts once it arrives: {candidate.id} had {count} before."
-    return Narration(f"{text} §5.2", (event.server, event.candidate))
+        aside = f" A vote counts once it arrives: {candidate.id} had {count} before."
+    return Narration(f"{text}.{aside} §5.2", (event.server, event.candidate), aside=aside)
 
 
 def _objection_text(vote: events.VoteGranted, step: Step) -> str:
@@ -301,6 +301,9 @@ def transfer_ended(event: events.TransferEnded, context: EventContext) -> Narrat
         outcome = f"is complete: {event.target} leads now"
     else:
         outcome = f"has failed: {event.target} did not become leader"
+        leader = context.server(event.server)
+        if leader.transfer and leader.transfer.deadline_ms <= event.at_ms and not leader.node:
+            outcome += " within an election timeout"
     return Narration(
         f"{event.server}'s transfer of leadership {outcome}. Thesis 3.10",
         (event.server, event.target),

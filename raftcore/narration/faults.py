@@ -11,9 +11,10 @@ from typing import Any
 from msgspec import UNSET
 from msgspec.structs import replace
 
+from raftcore._support.natural_order import sorted_naturally
 from raftcore.facts.tallies import COMMIT_RULES, VOTE_COUNT_RULES
 from raftcore.narration.moment import EventContext, Moment, Narration
-from raftcore.texts.commands import action_text, change_text, command_text
+from raftcore.texts.commands import change_text, command_text
 from raftcore.texts.faults import CUT, cut_links, disk_fault_texts, link_change, link_fault_texts
 from raftcore.texts.format import clip
 from raftcore.texts.messages import message_name
@@ -21,29 +22,37 @@ from raftcore.texts.quorums import shown_configuration
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.extension_messages import InstallSnapshot
-from raftcore.vocabulary.link_state import HOLDING_DELAY_MS
+from raftcore.vocabulary.link_state import HOLDING_DELAY_MS, Link
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 
 
 def crashed(event: events.Crashed, context: EventContext) -> Narration:
     if names := crashed_together(context.moment):
-        text = f"{join_with_and(names)} crash. Their disks keep what was synced. Figure 2"
-        return Narration(text, names)
+        aside = " Their disks keep what was synced."
+        return Narration(f"{join_with_and(names)} crash.{aside} Figure 2", names, aside=aside)
     server = context.server(event.server)
-    subject = event.server
+    text = f"{event.server} crashes"
     if server.role is Role.LEADER:
-        subject += f", the leader of term {server.current_term},"
+        text += f" while it leads term {server.current_term}"
     if not event.power_loss:
-        text = f"The process of {subject} crashes. Its files keep even what is not synced."
+        text = f"The process of {text}. Its files keep even what is not synced."
         return Narration(f"{text} Figure 2", (event.server,))
+    aside = " Its disk keeps what was synced."
+    disk_text = aside
     if server.disk and server.disk.loses_writes:
-        disk_text = "may lose even what was synced"
-    else:
-        disk_text = "keeps what was synced"
+        disk_text = " Its disk may lose even what was synced."
     if _has_partial_snapshot(server) and context.before.uses("answer_install_snapshot"):
-        disk_text += ". The pieces of the snapshot were only in memory, and are lost"
-    return Narration(f"{subject} crashes. Its disk {disk_text}. Figure 2", (event.server,))
+        disk_text += " The pieces of the snapshot were only in memory, and are lost."
+    return Narration(f"{text}.{disk_text} Figure 2", (event.server,), aside=aside)
+
+
+def told_together(moment: Moment) -> list[actions.Action]:
+    """The earlier actions at this time that the sentence about the latest one covers."""
+    if crashed_together(moment):
+        return [action for action in moment.other_actions if isinstance(action, actions.Crash)]
+    return [*changed_together(moment), *_disturbed_together(moment)]
 
 
 def _has_partial_snapshot(server: ServerView) -> bool:
@@ -88,8 +97,11 @@ def restarted(event: events.Restarted, context: EventContext) -> Narration:
     # A process that was killed leaves files that may not be on the disk yet.
     keeper = "files" if server.killed else "disk"
     log = f"its log up to entry {last_index}" if last_index else "an empty log"
-    text = f"{event.server} restarts as a follower. Its {keeper} kept term {event.current_term}"
-    return Narration(f"{text} and {log}{_risk_text(server, last_index)}. Figure 2", (event.server,))
+    risk = _risk_text(server, last_index)
+    kept = f" Its {keeper} kept term {event.current_term} and {log}{risk}."
+    aside = kept if _follows_its_like(context.moment) and not risk else ""
+    text = f"{event.server} is restarted as a follower.{kept} Figure 2"
+    return Narration(text, (event.server,), aside=aside)
 
 
 def _risk_text(server: ServerView, last_index: Index) -> str:
@@ -107,10 +119,14 @@ def _risk_text(server: ServerView, last_index: Index) -> str:
 
 def created(event: events.Created, context: EventContext) -> Narration:
     """A server has been added to the run, but not to the cluster."""
-    return Narration(
-        f"{event.server} is new. It has an empty disk and belongs to no cluster yet. §6",
-        (event.server,),
-    )
+    state = " It has an empty disk and belongs to no cluster yet."
+    aside = state if _follows_its_like(context.moment) else ""
+    return Narration(f"{event.server} is new.{state} §6", (event.server,), aside=aside)
+
+
+def _follows_its_like(moment: Moment) -> bool:
+    """Whether an action of the same kind has come just before. A story explains only the first."""
+    return any(type(action) is type(moment.action) for action in moment.other_actions)
 
 
 # ---- actions
@@ -127,9 +143,8 @@ def acted(event: events.Acted, context: EventContext) -> Narration | None:
     if isinstance(action, actions.MessageAction):
         return _message_changed(action, context)
     names = (getattr(action, field, None) for field in ("server", "source", "target", "client"))
-    return Narration(
-        f"Action: {action_text(action)}.", tuple(name for name in names if isinstance(name, str))
-    )
+    subjects = tuple(name for name in names if isinstance(name, str))
+    return Narration(f"{_capitalised(action.describe())}.", subjects)
 
 
 def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
@@ -151,13 +166,13 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
         return Narration("All servers can reach each other again. §5.3", is_heal=True)
     needs_majority = context.after.uses(*VOTE_COUNT_RULES)
     rule = f" Only {_quorum_text(context)} can elect a leader." if needs_majority else ""
-    return Narration(f"The network is split: {' | '.join(sides)}.{rule} §5.2")
+    return Narration(f"The network is split: {' | '.join(sides)}.{rule} §5.2", aside=rule)
 
 
 def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
     needs_majority = context.after.uses(*VOTE_COUNT_RULES, *COMMIT_RULES)
     rule = f" Only {_quorum_text(context)} can elect and commit." if needs_majority else ""
-    return Narration(f"{action.describe()}.{rule} §5.2", (action.server,))
+    return Narration(f"{action.describe()}.{rule} §5.2", (action.server,), aside=rule)
 
 
 def _quorum_text(context: EventContext) -> str:
@@ -167,9 +182,13 @@ def _quorum_text(context: EventContext) -> str:
 
 def _healed(action: actions.Heal, context: EventContext) -> Narration:
     text = _capitalised(action.describe())
-    if context.after.servers.keys() - shown_configuration(context.after).members:
-        return Narration(f"{text}.", is_heal=True)  # Only members are sent entries.
-    return Narration(f"{text}: a leader can send what others have missed. §5.3", is_heal=True)
+    servers = context.after.servers.keys()
+    # Only members are sent entries, and only links between servers carry them.
+    has_outsiders = bool(servers - shown_configuration(context.after).members)
+    if has_outsiders or not any(ends <= servers for ends in cut_links(context.before)):
+        return Narration(f"{text}.", is_heal=True)
+    aside = ": a leader can send what others have missed. §5.3"
+    return Narration(f"{text}{aside}", is_heal=True, aside=aside)
 
 
 def changed_together(moment: Moment) -> list[actions.SetLink]:
@@ -200,9 +219,7 @@ def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
             (action.source, action.target),
         )
     config = context.after.config
-    faults = ", ".join(
-        link_fault_texts(changes[-1].link, config.healthy_link, bool(config.regions))
-    )
+    faults = _faults_text(changes[-1].link, config)
     if faults == CUT:
         state = "is cut"
     elif faults:
@@ -215,6 +232,13 @@ def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
     )
 
 
+def _faults_text(link: Link, config: Config) -> str:
+    faults = link_fault_texts(link, config.healthy_link, bool(config.regions))
+    if link.delay_ms != config.healthy_link.delay_ms:  # The delay comes last.
+        faults[-1] = f"a delay of {faults[-1]}"
+    return ", ".join(faults)
+
+
 def _links_changed(
     action: actions.SetLink, directions: set[tuple[str, str]], context: EventContext
 ) -> Narration:
@@ -223,7 +247,7 @@ def _links_changed(
     config = context.after.config
     healthy = config.healthy_link
     changed = replace(healthy, **link_change(action))
-    faults = ", ".join(link_fault_texts(changed, healthy, bool(config.regions)))
+    faults = _faults_text(changed, config)
     if directions == {ends, (action.target, action.source)}:
         links = [context.after.links.get(pair, healthy) for pair in directions]
         if faults == CUT:
@@ -237,6 +261,11 @@ def _links_changed(
     if action.delay_ms == HOLDING_DELAY_MS:
         senders = join_with_and(sorted({source for source, _ in directions}))
         return Narration(f"From now on, messages from {senders} wait until you deliver them.")
+    sources, targets = (sorted_naturally(set(names)) for names in zip(*directions, strict=True))
+    are_all_cut = all(not context.after.links.get(pair, healthy).up for pair in directions)
+    if faults == CUT and are_all_cut and 1 in (len(sources), len(targets)):
+        text = f"The links from {join_with_and(sources)} to {join_with_and(targets)} are cut."
+        return Narration(f"{text} §5.5", tuple(min(sources, targets, key=len)))
     pairs = {frozenset(direction) for direction in directions}
     if action.up is not UNSET:
         cut_count = len(pairs & cut_links(context.after))
@@ -297,13 +326,9 @@ def _paused(action: actions.Pause, context: EventContext) -> Narration:
 
 
 def _resumed(action: actions.Resume, context: EventContext) -> Narration:
-    return Narration(
-        (
-            f"{action.server} continues with the messages that were waiting. "
-            "Another server may lead by now. §5.1"
-        ),
-        (action.server,),
-    )
+    aside = " Another server may lead by now."
+    text = f"{action.server} continues with the messages that were waiting.{aside} §5.1"
+    return Narration(text, (action.server,), aside=aside)
 
 
 def _clock_changed(action: actions.SetClockRate, context: EventContext) -> Narration:
@@ -334,9 +359,20 @@ def _wiped(action: actions.Wipe, context: EventContext) -> Narration:
 
 
 def _membership_requested(action: actions.ChangeMembership, context: EventContext) -> Narration:
-    return Narration(
-        f"The leader is asked to change the voters to {' '.join(action.voters)}. §6", action.voters
-    )
+    return Narration(f"{_capitalised(action.describe())}. §6", action.voters)
+
+
+def _disturbed_together(moment: Moment) -> list[actions.Action]:
+    """The earlier actions at this time that did the same to other messages as the latest one."""
+    latest = moment.action
+    if not isinstance(latest, actions.MessageAction) or isinstance(latest, actions.ReleaseMessage):
+        return []
+    return [
+        action
+        for action in moment.other_actions
+        if isinstance(action, actions.MessageAction)
+        and replace(action, message=latest.message) == latest
+    ]
 
 
 def _message_changed(action: actions.MessageAction, context: EventContext) -> Narration | None:
@@ -353,13 +389,16 @@ def _message_changed(action: actions.MessageAction, context: EventContext) -> Na
     section = (
         "§5.5" if isinstance(action, actions.DropMessage | actions.DuplicateMessage) else "§5.6"
     )
+    ending = f". {section}"
+    if count := len(_disturbed_together(context.moment)):
+        ending = f", as {'is' if count == 1 else 'are'} {counted(count, 'more message')}{ending}"
     send_event = context.before.messages.get(action.message)
     if send_event is None:
-        return Narration(f"{action.describe('A message')}. {section}", (), action.message)
+        return Narration(f"{action.describe('A message')}{ending}", (), action.message)
     text = action.describe(
         f"{send_event.source}'s {message_name(send_event.message)} to {send_event.target}"
     )
-    return Narration(f"{text}. {section}", (send_event.source, send_event.target), action.message)
+    return Narration(f"{text}{ending}", (send_event.source, send_event.target), action.message)
 
 
 def _capitalised(sentence: str) -> str:

@@ -42,6 +42,7 @@ class Narration(Struct, frozen=True):
         refusal: The position in the trace of the refusal that the text is about, or None.
         differs: Whether the text says that a user's rule differs from Raft's.
         is_heal: Whether the text says that the network has healed.
+        aside: A part of the text that a story leaves out, such as a general remark.
     """
 
     text: str
@@ -51,6 +52,7 @@ class Narration(Struct, frozen=True):
     refusal: int | None = None
     differs: bool = False
     is_heal: bool = False
+    aside: str = ""
 
 
 class Moment:
@@ -66,11 +68,15 @@ class Moment:
         action: The latest action at this time, if any.
         other_actions: The actions before it at the same time.
         hides_fates: Whether a sentence must not say what a leader may commit.
+        only_logs: Whether sentences leave out what entries hold, as in an exam problem.
     """
 
-    def __init__(self, trace: Trace, end: int, *, hides_fates: bool = False) -> None:
+    def __init__(
+        self, trace: Trace, end: int, *, hides_fates: bool = False, only_logs: bool = False
+    ) -> None:
         self.trace = trace
         self.hides_fates = hides_fates
+        self.only_logs = only_logs
         self.end = end
         at_ms = trace[end - 1].at_ms
         begin = end - 1

@@ -8,10 +8,13 @@ states what the messages show under any rule. It says "so" only if the server ru
 
 from collections.abc import Sized
 
+from msgspec.structs import replace
+
 from raftcore.facts.logs import has_entry, has_same_entry
 from raftcore.facts.outcomes import Committed, append_at, commit_at, deletion_at
 from raftcore.facts.tallies import Tally, commits_as_raft, confirmations
 from raftcore.facts.verdicts import verdict
+from raftcore.narration.deliveries import futility_clause
 from raftcore.narration.moment import (
     EventContext,
     Narration,
@@ -59,17 +62,33 @@ def committed(event: events.Committed, context: EventContext) -> Narration | Non
     application = ""
     if context.after.servers[name].last_applied >= event.index:  # not while it waits for its disk
         application = application_text(_pronoun(commit.indexes), len(commit.indexes), repeats)
-    if commit.confirmations is None:
-        text = _follower_commit_text(commit, application, context)
+    new_indexes = newly_committed(commit, context)
+    if commit.confirmations is None or not new_indexes:
+        text = _learned_commit_text(commit, application, context)
         return about_step(f"{text}. {'§8' if repeats else '§5.3'}", commit.step, event.index)
+    if application and new_indexes != commit.indexes:
+        application = application_text(_indexes_text(commit.indexes), len(commit.indexes), repeats)
+    commit = replace(commit, indexes=new_indexes)
     clients = _answered_clients(name, context)
     names = join_with_and(clients) if len(clients) <= MAX_NAMED else f"{len(clients)} clients"
     answers = [f"answers {names}"] if clients else []
     text = _leader_commit_text(commit, application, answers, bool(repeats), context)
-    return Narration(text, (name, *clients), entry=event.index)
+    # A story is about the commit, unless the state machine skips an entry.
+    routine = join_with_and(["", application, *answers]) if application and not repeats else ""
+    return Narration(text, (name, *clients), entry=event.index, aside=routine)
 
 
-def _follower_commit_text(commit: Committed, application: str, context: EventContext) -> str:
+def newly_committed(commit: Committed, context: EventContext) -> range:
+    """Those of a leader's indexes that no leader has committed before. It only learns of others."""
+    leader = context.server(commit.step.server)
+    view = context.before
+    known_index = (
+        view.highest_commit if leader.node else view.commit_record.shared_index(leader.log)
+    )
+    return range(max(commit.indexes.start, known_index + 1), commit.indexes.stop)
+
+
+def _learned_commit_text(commit: Committed, application: str, context: EventContext) -> str:
     step = commit.step
     name = step.server
     request = step.message
@@ -81,7 +100,7 @@ def _follower_commit_text(commit: Committed, application: str, context: EventCon
         limit = min(request.leader_commit, request.prev_log_index + len(request.entries))
         if commit.refusal or commit.indexes[-1] > limit:
             return f"{own_commit}, although {request.leader_id}'s AppendEntries does not allow that"
-    elif not context.before.uses("answer_append_entries"):
+    elif commit.confirmations is None and not context.before.uses("answer_append_entries"):
         return own_commit
     predicate = f"learns{source}"
     for event in step.events:
@@ -302,20 +321,23 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration 
     server = context.server(name)
     last_index = event.first_index + len(entries) - 1
     description = entries_text(event.first_index, last_index)
+    names_command = len(entries) == 1 and not context.moment.only_logs
     if server.role is Role.LEADER:
-        if len(entries) == 1:
-            description = f"{_command(entries[0])} as {description}"
+        if names_command:
+            description = f"{entry_phrase(entries[0])} as {description}"
+        aside = ""
         is_unsynced = context.after.servers[name].synced_index < last_index
         counts_itself = name in server.configuration.all_voters
         if is_unsynced and counts_itself and commits_as_raft(context.before, server):
-            description += ". Its own copy counts only once it is on disk"
+            aside = ". Its own copy counts only once it is on disk"
         elif len(server.configuration.members) > 1 and not server.node:
-            description += f", and starts to copy {_pronoun(entries)} to the others"
-        return Narration(f"{name} appends {description}. §5.3", (name,), entry=last_index)
+            aside = f", and starts to copy {_pronoun(entries)} to the others"
+        text = f"{name} appends {description}{aside}. §5.3"
+        return Narration(text, (name,), entry=last_index, aside=aside)
     append = append_at(context.moment.trace, context.position)
     assert append
-    if len(entries) == 1:
-        description += f" ({_command(entries[0])})"
+    aside = f" ({entry_phrase(entries[0])})" if names_command else ""
+    description += aside
     if append.unsent:
         description += f", which is not what {append.source} sent"
     elif append.source:
@@ -323,10 +345,11 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration 
         description += ", although Figure 2 refuses that AppendEntries" if append.refusal else ""
     elif isinstance(append.step.message, ClientRequest):
         description += ", although it does not lead"
-    return about_step(f"{name} appends {description}. §5.3", append.step, last_index)
+    narration = about_step(f"{name} appends {description}. §5.3", append.step, last_index)
+    return replace(narration, aside=aside if append.source and not append.unsent else "")
 
 
-def _command(entry: Entry) -> str:
+def entry_phrase(entry: Entry) -> str:
     """Describe a log entry by its command and its client."""
     if entry.command is None:
         return "a no-op"
@@ -399,13 +422,8 @@ def _carries(message: Message, index: Index) -> bool:
 
 
 def snapshot_taken(event: events.SnapshotTaken, context: EventContext) -> Narration:
-    return Narration(
-        (
-            f"{event.server} replaces its log up to entry {event.last_included_index} "
-            "with a snapshot. §7"
-        ),
-        (event.server,),
-    )
+    text = f"{event.server} takes a snapshot of its store after entry {event.last_included_index}"
+    return Narration(f"{text}. §7", (event.server,))
 
 
 def switched_to_snapshot(event: events.ProgressChanged, context: EventContext) -> Narration | None:
@@ -421,7 +439,7 @@ def switched_to_snapshot(event: events.ProgressChanged, context: EventContext) -
             step += "" if sent.message.done else ", in pieces"
             message_id = sent.id
             break
-    text = f"{name} {step}. §7"
+    text = f"{name} {step}{futility_clause(name, follower, context)}. §7"
     if event.next_index <= context.after.servers[name].log.base_index:
         text = (
             f"{follower} needs entry {event.next_index}, which is gone from {name}'s log. So {text}"
@@ -458,9 +476,23 @@ def configuration_used(
             learners = f"; {join_with_and(configuration.learners)} {predicate}"
         voters = join_with_and(configuration.voters)
         text = f"For {event.server}, {_voters_are(configuration)} now {voters}{learners}. §6"
+    if promotion := _promotion_text(event, context):
+        text = f"{promotion} {text}"
     if joint_commit := _joint_commit(event.server, context):
         text = f"{split_citation(joint_commit.text)[0]}. {text}"
     return Narration(text, (event.server,), entry=event.index)
+
+
+def _promotion_text(event: events.ConfigurationChanged, context: EventContext) -> str:
+    """A sentence on the learners that a leader makes voters, since they have caught up; or ""."""
+    leader = context.server(event.server)
+    if leader.role is not Role.LEADER or leader.node or context.before.replaced_rules:
+        return ""
+    voters = event.configuration.all_voters
+    names = [name for name in leader.configuration.learners if name in voters]
+    if len(names) > 1:
+        return f"The learners {join_with_and(names)} have caught up, and become voters."
+    return f"The learner {names[0]} has caught up, and becomes a voter." if names else ""
 
 
 def _joint_commit(name: ServerId, context: EventContext) -> Narration | None:
@@ -480,10 +512,9 @@ def membership_change_ended(
 ) -> Narration:
     """The change that a leader was asked for is complete, or has failed."""
     if event.why:  # Only a change that has failed has a reason.
-        return Narration(
-            f"{event.server} does not complete the membership change: {event.why}. §6",
-            (event.server,),
-        )
+        text = f"{event.server} does not complete the membership change: {event.why}. §6"
+        advice = "".join(event.why.partition(";")[1:])
+        return Narration(text, (event.server,), aside=advice)
     configuration = context.server(event.server).configuration
     voters = join_with_and(configuration.voters)
     return Narration(

@@ -1,126 +1,147 @@
-"""Tells a run term by term: it words the incidents, and begins a chapter at each win."""
+"""Tells a run: the narration's sentences for the selected events, each at its own moment."""
 
-from collections.abc import Iterable, Sequence
-from itertools import chain
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
+from typing import Literal, NamedTuple
+from weakref import WeakKeyDictionary
 
 from raftcore.checks.violation import Violation
-from raftcore.told_runs import incidents
-from raftcore.told_runs.chapter import Chapter, Passage, as_sentence, describe_logs
-from raftcore.told_runs.reducer import reduce_trace
-from raftcore.told_runs.wording import FEW_COMMANDS, word
+from raftcore.narration import narrate_events
+from raftcore.narration.background import holders_text
+from raftcore.narration.moment import split_citation
+from raftcore.told_runs.layout import NOTE_MARK, describe_logs, fill, logs_line
+from raftcore.told_runs.left_out import left_out_text
+from raftcore.told_runs.offers import Purpose
+from raftcore.told_runs.selection import select
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.actions import Heal, Partition, Restart, Resume
+from raftcore.vocabulary.basic_types import LEADER, Address, Index
+from raftcore.vocabulary.wording import join_with_and
 
 
-def tell_terms(
+class Passage(NamedTuple):
+    """A few sentences about the run after its first `position` events, and what they are about.
+
+    Attributes:
+        kind: A "note" stands apart from the story, and a "count" tells what is left out.
+        entry: The index of an entry in the log of `servers[0]`, or 0.
+        citation: The section of the paper, with a space before it; or "".
+    """
+
+    at_ms: float
+    position: int
+    text: str
+    kind: Literal["event", "win", "count", "note"] = "note"
+    servers: tuple[Address, ...] = ()
+    entry: Index = 0
+    citation: str = ""
+
+
+own_captions: WeakKeyDictionary[Trace, list[Passage]] = WeakKeyDictionary()
+"""The captions with which a run's story begins, if the run was made as an example of something."""
+
+
+def tell(
     trace: Trace,
+    purpose: Purpose = Purpose.STORY,
+    *,
     end: int | None = None,
-    max_commands: float = FEW_COMMANDS,
-    notes: Sequence[incidents.Note] = (),
-) -> list[Chapter]:
-    """Tell the first `end` events, with a chapter for each election that was won.
+    violations: Sequence[Violation] = (),
+    notes: Iterable[Passage] = (),
+) -> list[Passage]:
+    """Tell the first `end` events, with the causes of the violations and with these notes.
 
-    If there are at most `max_commands` commands, they are named, and so are answers and refusals.
-    The `notes` must be in the order of their positions.
+    A story also says how the run ends.
     """
-    events = trace[:end]
-    command_count = sum(type(event) is ev.Invoked for event in events)
-    has_details = command_count <= max_commands
-    stretches = reduce_trace(trace, len(events), has_details, notes)
-    start_view = trace.view_after(_count_start_events(trace))
-    told_logs = describe_logs(start_view)
-    chapters: list[Chapter] = []
-    passages = []
-    if any(server.log.last_index for server in start_view.servers.values()):
-        passages.append(Passage(0.0, f"At first, {told_logs}."))
-    else:
-        stretches = _without_idle_opening(stretches, has_details and command_count > 0)
-    latest_end = -1
-    for stretch in [*stretches, None]:
-        view = trace.view_after(stretch.end if stretch else len(events))
-        incident = stretch.incidents[0] if stretch else None
-        if (passages or chapters) and (not incident or isinstance(incident, incidents.Won)):
-            logs = describe_logs(view)
-            has_changed = logs != told_logs and view.reports_logs
-            if passages or has_changed:
-                chapters.append(Chapter(passages, logs if has_changed else ""))
-            told_logs = logs
-            passages = []
-        if isinstance(incident, incidents.Note):
-            chapters.append(Chapter(passages, "", Passage(incident.at_ms, incident.text, "note")))
-            passages = []
-        elif stretch:
-            clauses = [
-                word(incident, len(view.servers), has_details) for incident in stretch.incidents
-            ]
-            if stretch.start < latest_end:
-                clauses[0] = f"meanwhile, {clauses[0]}"
-            latest_end = max(latest_end, stretch.end)
-            passages.append(_passage(trace[latest_end].at_ms, clauses, stretch.incidents[0]))
-    return chapters
+    end = len(trace) if end is None else end
+    selection = select(trace, end, purpose, violations)
+    passages = list(notes)
+    only_logs = purpose is Purpose.LOGS
+    for position, narration in narrate_events(trace, selection.positions, only_logs=only_logs):
+        event = trace[position]
+        is_win = type(event) is ev.RoleChanged and event.role is LEADER
+        text, citation = split_citation(narration.text)
+        passage = Passage(event.at_ms, position + 1, f"{text}.", "win" if is_win else "event")
+        passages.append(
+            passage._replace(servers=narration.servers, entry=narration.entry, citation=citation)
+        )
+    passages.sort(key=lambda passage: (passage.position, passage.kind == "note"))
+    if purpose is Purpose.STORY and passages and passages[-1].at_ms < trace[end - 1].at_ms:
+        passages.append(_ending(trace, end))
+    told = [*_beginning(trace)]
+    told_end = 0
+    for at_ms, moment in groupby(passages, key=lambda passage: passage.at_ms):
+        gap = range(told_end, trace.position_before(at_ms))
+        if told_end and (text := left_out_text(trace, gap, selection.writes, purpose)):
+            told.append(Passage(at_ms, gap.stop, text, "count"))
+        told += moment
+        told_end = trace.position_at(at_ms)
+    return told
 
 
-def violation_notes(violations: Iterable[Violation]) -> list[incidents.Note]:
-    """A note for the first violation of each property, in their order."""
-    notes: dict[str, incidents.Note] = {}
+def _beginning(trace: Trace) -> Iterator[Passage]:
+    """The initial logs, unless they are empty."""
+    first_events = enumerate(trace[: trace.position_at(0)], 1)
+    starts = [count for count, event in first_events if type(event) is ev.Started and event.entries]
+    if starts:
+        text = f"At first, {describe_logs(trace.view_after(starts[-1]))}."
+        yield Passage(0.0, starts[-1], text, "event")
+
+
+def _ending(trace: Trace, end: int) -> Passage:
+    view = trace.view_after(end)
+    clauses = [f"{leader.id} leads term {leader.current_term}" for leader in view.leaders]
+    text = f"In the end, {join_with_and(clauses or ['no server leads'])}."
+    if (leader := view.latest_leader) and view.reports_logs and leader.log.last_index:
+        places = holders_text(view, leader.log, leader.log.last_index)
+        text += f" {leader.id}'s last entry, {leader.log.last_index}, is on {places}."
+    names = tuple(leader.id for leader in view.leaders)
+    return Passage(trace[end - 1].at_ms, end, text, "event", names)
+
+
+def tell_with_violations(trace: Trace, violations: Iterable[Violation]) -> list[Passage]:
+    """A story that names the first violation of each property, and tells its causes."""
+    firsts: dict[str, Violation] = {}
     for violation in violations:
-        text = f"{violation.headline()}: {violation.sentence.removesuffix('.')}."
-        note = incidents.Note(violation.at_ms, violation.evidence[-1] + 1, text)
-        notes.setdefault(violation.property, note)
-    return sorted(notes.values(), key=lambda note: note.position)
-
-
-def _passage(at_ms: float, clauses: list[str], incident: incidents.Incident) -> Passage:
-    text = " ".join(map(as_sentence, clauses))
-    match incident:
-        case incidents.Won():
-            return Passage(at_ms, text, "win")
-        case incidents.Answered(is_superseded=False):
-            return Passage(at_ms, text, "answer")
-        case (
-            incidents.Rebooted()
-            | incidents.Acted(action=Heal() | Partition() | Restart() | Resume())
-        ):
-            return Passage(at_ms, text, "repair")
-        case incidents.CutOff(restores_links=True):
-            return Passage(at_ms, text, "repair")
-        case incidents.Acted() | incidents.CutOff() | incidents.Candidacy() | incidents.Lost():
-            return Passage(at_ms, text, "prelude")
-        case incidents.SteppedDown(tells_election=True):
-            return Passage(at_ms, text, "prelude")
-    return Passage(at_ms, text)
-
-
-def _without_idle_opening(
-    stretches: list[incidents.Stretch], is_about_commands: bool
-) -> list[incidents.Stretch]:
-    """Leave out the failed elections before the first win, unless they explain something.
-
-    A split vote stays. So does the reason for the first term, unless the commands are the subject.
-    """
-    for count, stretch in enumerate(stretches):
-        if isinstance(win := stretch.incidents[0], incidents.Won):
-            opening = stretches[:count]
-            opening = [part for part in opening if not _is_idle(part, win, is_about_commands)]
-            return opening + stretches[count:]
-    return stretches
-
-
-def _is_idle(stretch: incidents.Stretch, win: incidents.Won, is_about_commands: bool) -> bool:
-    losses = [
-        incident.candidacies
-        for incident in stretch.incidents
-        if isinstance(incident, incidents.Lost)
+        firsts.setdefault(violation.property, violation)
+    notes = [
+        Passage(
+            violation.at_ms,
+            violation.evidence[-1] + 1,
+            f"{violation.headline()}: {violation.sentence.removesuffix('.')}.",
+            servers=violation.servers,
+            entry=violation.index or 0,
+        )
+        for violation in firsts.values()
     ]
-    if len(losses) < len(stretch.incidents) or win.other_votes:
-        return False
-    earlier_losses = [loss for loss in chain(*losses) if loss.term != win.outcome.term]
-    return all(is_about_commands and not loss.refusers for loss in earlier_losses)
+    return tell(trace, violations=list(firsts.values()), notes=notes)
 
 
-def _count_start_events(trace: Trace) -> int:
-    """The number of events until all servers have their initial logs."""
-    first_events = trace[: trace.position_at(0)]
-    counts = [count for count, event in enumerate(first_events, 1) if type(event) is ev.Started]
-    return max(counts, default=0)
+def captions(passages: Iterable[Passage]) -> Iterator[Passage]:
+    """One caption for each moment, since it has only one picture. A section is cited only once."""
+    cited = {"", " Figure 2"}  # That figure has all rules, so it points to none.
+    for _, group in groupby(passages, key=lambda passage: passage.at_ms):
+        parts = list(group)
+        citation = next((part.citation for part in parts if part.citation not in cited), "")
+        cited.add(citation)
+        subject = next((part for part in reversed(parts) if part.servers), parts[-1])
+        yield subject._replace(text=" ".join(part.text for part in parts) + citation)
+
+
+def paragraphs(trace: Trace, passages: Sequence[Passage], end: int) -> Iterator[str]:
+    """A paragraph for each leader and for each note, and between them the logs that have changed."""
+    told_logs = describe_logs(trace.view_after(0))
+    sentences: list[str] = []
+    for passage in [*passages, Passage(0.0, end, "", "win")]:
+        if passage.kind in ("win", "note"):
+            if sentences:
+                yield fill(" ".join(sentences))
+            sentences = []
+            # A win changes no log, and a note's position is before the step that it is about.
+            if (logs := describe_logs(trace.view_after(passage.position))) != told_logs:
+                told_logs = logs
+                yield logs_line(logs)
+        if passage.kind == "note":
+            yield fill(f"{NOTE_MARK}{passage.text}")
+        else:
+            sentences.append(passage.text)

@@ -11,7 +11,7 @@ from helpers.notebooks import code_cells, names_after
 from raftcore import AppendEntries, Cluster
 from raftcore.checks import Fate, can_win, entry_fate
 from raftcore.course import can_arise
-from raftcore.told_runs.chapter import LINE_WIDTH
+from raftcore.told_runs.layout import LINE_WIDTH
 from raftcore.vocabulary.events import EntriesAppended, MessageSent
 
 LAB = "17_exam_problems.ipynb"

@@ -18,7 +18,7 @@ def main() -> bool:
         findings.add_random_run(seed)
     print(findings.report(arguments.examples))
     for example in findings.unread.values():
-        print(f"Reasoning that is not checked: {example}")
+        print(f"Not checked: {example}")
     if unmet := ALL_KINDS - findings.met.keys():
         print(f"Claims that were never made: {', '.join(sorted(unmet))}")
     false_runs = {claim.run for claim in findings.false}

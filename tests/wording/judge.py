@@ -3,6 +3,7 @@
 import re
 from collections import Counter
 from collections.abc import Iterable
+from itertools import groupby
 from random import Random
 from typing import NamedTuple
 
@@ -14,12 +15,18 @@ from wording.said import Said
 from wording.scene import Scene
 
 from raftcore.trace.trace import Trace
+from raftcore.vocabulary.events import Acted
 
 ALL_KINDS = {
     kind.name
     for module in (moment_claims, state_claims, story_claims)
     for kind in module.claim.kinds
 }
+
+LABEL = re.compile(
+    r"(?:: |, )(?:drop|hold|delay|release|duplicate|change|set|start|stop|cut|heal) (?:a|the|all) "
+    r"|Action:|\([^)]*\(|link[^.]* changed[^.]*[:,] [\d–]+ ms"
+)
 
 
 class FalseClaim(NamedTuple):
@@ -39,13 +46,16 @@ class Findings:
 
     Attributes:
         met: How often each kind of claim was checked.
-        unread: By its form, an example of each sentence whose reasoning no claim covers.
+        unread: By its form, an example of each sentence whose reasoning no claim covers, and of
+            each sentence about an event that has no claim at all.
+        labels: The texts about events that show a button's label, or brackets within brackets.
     """
 
     def __init__(self) -> None:
         self.false: list[FalseClaim] = []
         self.met: Counter[str] = Counter()
         self.unread: dict[str, str] = {}
+        self.labels: list[str] = []
 
     def add_random_run(self, seed: int) -> None:
         self.add(random_run(seed).trace, f"seed {seed} ({rules_of(seed)[0]})", seed)
@@ -57,10 +67,18 @@ class Findings:
         for text in said.about_states(trace, random):
             scene = Scene(account, text.position, text.position, text.subject, text.index)
             self._judge(state_claims.claim, scene, text, run)
-        telling = story_claims.Telling(account)
-        for text in said.story(trace, has_details=random.random() < 0.7):
-            telling.begin_passage(text.text, text.position)
-            self._judge(story_claims.claim, telling, text, run)
+        for passages in said.stories(trace, random):
+            self._judge_story(passages, account, run)
+
+    def _judge_story(self, passages: list[Said], account: Account, run: str) -> None:
+        previous_end = 0
+        for (begin, end), texts in groupby(passages, lambda text: account.moment(text.position)):
+            for text in texts:
+                # A later action at the same time has its own sentence, and may undo this one.
+                actions = (at - 1 for at, _ in account.events(Acted) if text.position < at <= end)
+                gap = story_claims.Gap(account, begin, next(actions, end), previous_end)
+                self._judge(story_claims.claim, gap, text, run)
+            previous_end = end
 
     def add_narration(self, trace: Trace, ends: Iterable[int], run: str) -> None:
         """Judge only the narration, at the moments that end at these positions."""
@@ -72,9 +90,7 @@ class Findings:
                 moment_claims.claim, Scene(account, *account.moment(text.position)), text, run
             )
 
-    def _judge(
-        self, claims: Claims, scene: Scene | story_claims.Telling, text: Said, run: str
-    ) -> None:
+    def _judge(self, claims: Claims, scene: Scene, text: Said, run: str) -> None:
         for claim in claims.within(text.text):
             self.met[claim.kind.name] += 1
             if why := claim.why_false(scene):
@@ -84,7 +100,12 @@ class Findings:
                     FalseClaim(run, at_ms, text.speaker, claim.kind.name, sentence, why)
                 )
                 return  # The claims that follow may build on this one.
-        for sentence in claims.unread_reasoning(text.text):
+        unread = [*claims.unread_reasoning(text.text)]
+        if text.speaker in ("narration", "story"):
+            unread += claims.unread_sentences(text.text)
+            if LABEL.search(text.text):
+                self.labels.append(f"{run}: {text.text}")
+        for sentence in unread:
             form = re.sub(r"S\d+(?:(?:, | and )S\d+)*|\d+", "#", sentence)
             self.unread.setdefault(form, f"{run}, {text.speaker}: {sentence}")
 

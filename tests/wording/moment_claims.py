@@ -5,7 +5,7 @@ from collections.abc import Callable
 from itertools import pairwise, product
 from typing import Any
 
-from wording import fault_claims
+from wording import action_claims, client_claims, fault_claims
 from wording.account import Arrived, Server, carried, confirmed_index
 from wording.claims import Claims, listed, names, need, numbers, shares
 from wording.scene import Scene, need_all, terms
@@ -25,7 +25,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 
-claim = Claims(fault_claims.claim)
+claim = Claims(fault_claims.claim, action_claims.claim, client_claims.claim)
 
 Shares = list[tuple[int, int]]
 
@@ -89,6 +89,17 @@ def counts_refusals(scene: Scene, name: str, voters: set[str]) -> None:
     replies = scene.account.flights(None, name, RequestVoteReply | PreVoteReply)
     arrived = [it for it in replies if it.delivered <= scene.end]
     need_all(voters, [it.source for it in arrived if not it.message.vote_granted], "refused")
+
+
+@claim("<S>(?: leads [^.]*\\. It also)? counts [^.]*?<SS>, from which it has no vote in this")
+def counts_missing_votes(scene: Scene, name: str, voters: set[str]) -> None:
+    votes = scene.account.votes(name, scene.servers[name].term, scene.end).handled
+    need(voters.isdisjoint(votes), f"arrived: {listed(votes)}")
+
+
+@claim("<S> commits up to <N>, but its log ends at <N>")
+def commits_beyond_its_log(scene: Scene, name: str, index: int, last_index: int) -> None:
+    scene.state(name, lambda it: (it.commit, len(it.log)) == (index, last_index), "it does not")
 
 
 @claim("<S> has stored its vote, and sends it to <S>")
@@ -434,6 +445,7 @@ def deletes(scene: Scene, name: str, span: range, words: str | None, leader: str
         lambda old, new: (len(new.log), len(old.log)) == (span[0] - 1, span[-1]),
         "it deletes other entries",
     )
+    scene.deleter = name
     if words and leader:
         sent = {
             (index, entry.term)
@@ -572,6 +584,23 @@ def commits(scene: Scene, name: str, span: range) -> None:
     _change(scene, name, lambda old, new: old.commit < span[-1] <= new.commit, "it does not")
 
 
+@claim(
+    rf"{CONFIRMED}(?:, from \S+ own term)?, (?:so|and) <S> commits (?:it|them|<ENTRIES>)",
+    r"()()<S>, the only voter, commits <ENTRIES>",
+)
+def commits_for_the_first_time(
+    scene: Scene, _shares: object, confirmed: range, name: str, span: range | None
+) -> None:
+    index = (span or confirmed)[0]
+    entries = {state.entry(index) for state in scene.states(name)}
+    for other in scene.servers:
+        for at, commit in scene.account.events(ev.Committed, other):
+            committer = scene.account.servers[at][other]
+            if at <= scene.begin and commit.index >= index and committer.role == "leader":
+                earlier = committer.entry(index)
+                need(earlier not in entries, f"{other} has committed entry {index} before")
+
+
 @claim("<S> (?:appends [^.]* from <S>, and learns|learns from <S>) that <ENTRIES> <is> committed")
 def is_told_of_a_commit(
     scene: Scene, name: str, sender: str | None, source: str | None, span: range
@@ -597,7 +626,7 @@ def needs_a_compacted_entry(scene: Scene, _follower: str, index: int, leader: st
     need(max(snapshots, default=0) >= index, f"its snapshots end at {snapshots}")
 
 
-@claim("<S> replaces its log up to entry <N> with a snapshot")
+@claim("<S> takes a snapshot of its store after entry <N>")
 def takes_a_snapshot(scene: Scene, name: str, index: int) -> None:
     taken = [it.last_included_index for _, it in scene.events(ev.SnapshotTaken, name)]
     need(index in taken, f"it takes {taken}")
@@ -617,14 +646,14 @@ def has_new_voters(scene: Scene, name: str, voters: set[str]) -> None:
 # ---- faults
 
 
-@claim("<SS>(?:, the leader of term <N>,)? crash(?:es)?\\.")
+@claim("<SS> crash(?:es)?(?: while it leads term <N>)?\\.")
 def crash(scene: Scene, servers: set[str], term: int | None) -> None:
     for name in servers:
         server, _ = _change(scene, name, lambda old, new: old.up and not new.up, "it does not")
         need(term is None or (server.role, server.term) == ("leader", term), "it did not lead")
 
 
-@claim("<S> crashes\\. [^.]*\\. The pieces of the snapshot were only in memory")
+@claim("<S> crashes\\. (?:[^.]*\\. )?The pieces of the snapshot were only in memory")
 def loses_pieces(scene: Scene, name: str) -> None:
     flights = scene.account.flights(None, name, InstallSnapshot)
     indexes = [it.message.last_included_index for it in flights if it.delivered <= scene.end]
@@ -632,7 +661,7 @@ def loses_pieces(scene: Scene, name: str) -> None:
 
 
 @claim(
-    "<S> restarts as a follower\\. Its (disk|files) kept term <N> and (?:its log up to entry <N>)?"
+    "<S> is restarted as a follower\\. Its (disk|files) kept term <N> and (?:its log up to entry <N>)?"
 )
 def restarts(scene: Scene, name: str, keeper: str, term: int, index: int | None) -> None:
     _, server = _change(scene, name, lambda old, new: new.up and not old.up, "it does not")

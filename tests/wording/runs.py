@@ -56,7 +56,8 @@ def staged_runs() -> Iterator[tuple[str, Cluster]]:
         yield f"the counterexample to {name}", what_breaks((WRONG_RULES | EXAM_RULES)[name]).cluster
     yield "slow pre-votes", _slow_pre_votes()
     yield "a held entry", _held_entry()
-    yield "an old leader's snapshot", _late_snapshot()
+    yield "an old leader's snapshot", _late_snapshot(is_duplicated=False)
+    yield "a duplicated snapshot", _late_snapshot(is_duplicated=True)
     yield "a crash between two pieces", _crash_between_pieces()
 
 
@@ -84,7 +85,7 @@ def _held_entry() -> Cluster:
     return cluster
 
 
-def _late_snapshot() -> Cluster:
+def _late_snapshot(*, is_duplicated: bool) -> Cluster:
     cluster = Cluster(3, seed=1)
     leader = cluster.run_until_elected()
     follower = next(name for name in cluster.server_ids if name != leader)
@@ -94,7 +95,10 @@ def _late_snapshot() -> Cluster:
     cluster.run_for(100)
     cluster.restart(follower)
     cluster.run_until(lambda: _in_flight(cluster, "data"))
-    cluster.time_out(follower)
+    if is_duplicated:
+        cluster.duplicate_message(_in_flight(cluster, "data")[0])
+    else:
+        cluster.time_out(follower)
     cluster.run_for(100)
     return cluster
 

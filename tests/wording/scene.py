@@ -18,6 +18,7 @@ class Scene:
     Attributes:
         subject: The server that the text is about, which is what "it" means.
         index: The entry that the text is about.
+        deleter: The server whose deletion the text has told.
         stopped: The servers that the text has called down or paused.
         broken: The links that the text has called cut, slow or lossy, each as its two ends.
     """
@@ -32,6 +33,7 @@ class Scene:
         self.stopped: set[str] = set()
         self.broken: set[frozenset[str]] = set()
         self.asks_for_pre_votes = False
+        self.deleter = ""
 
     @property
     def me(self) -> Server:

@@ -92,8 +92,13 @@ def test_each_kind_of_claim_is_made() -> None:
 
 
 @pytest.mark.slow
-def test_each_so_and_because_is_part_of_a_claim() -> None:
+def test_each_sentence_about_an_event_and_each_so_and_because_is_part_of_a_claim() -> None:
     assert not [sentence for part in FIXED_PARTS for sentence in judged_part(part).unread.values()]
+
+
+@pytest.mark.slow
+def test_no_sentence_shows_a_raw_label_or_nested_brackets() -> None:
+    assert not [text for part in FIXED_PARTS for text in judged_part(part).labels]
 
 
 @pytest.mark.parametrize(

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import Diagnosis
+from raftcore.checks.known_failures import replayed_failures, trigger_ends
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.api.codegen import as_code, as_test
@@ -129,12 +130,12 @@ class RunAdapter:
     @property
     def failure(self) -> Diagnosis | None:
         """The failure of a test or a hunt that the run repeats. A file does not keep it."""
-        return control_of(self._source).replayed_failure if self._source else None
+        return replayed_failures.get(self.run.trace)
 
     @property
     def is_reproduced_bug(self) -> bool:
         """Whether a planted bug's trigger has made the run, and nobody has continued it."""
-        return bool(self._source and control_of(self._source).trigger_end == len(self.run.trace))
+        return trigger_ends.get(self.run.trace) == len(self.run.trace)
 
     def read_new_events(self) -> None:
         """Move `end_ms` up to the present. Only a live cluster needs this."""

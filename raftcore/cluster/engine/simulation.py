@@ -37,7 +37,6 @@ from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.locks import is_held_here
 from raftcore._support.reprs import summary
 from raftcore.arguments.scalars import LONGEST_MS
-from raftcore.checks.causes import Diagnosis
 from raftcore.checks.violation import Violation
 from raftcore.cluster.clients.caller_random import CallerRandom
 from raftcore.cluster.clients.sim_client import SubmittedCommand
@@ -198,12 +197,6 @@ class Simulation:
         """Called after each batch of steps and each action. A challenge saves its run with it."""
 
         self.relations: RunRelations[Any, Simulation] = RunRelations()
-        self.replayed_failure: Diagnosis | None = None
-        """The failure of a test or a hunt that this run replays. Its checks may not detect it."""
-        self.trigger_end: int | None = None
-        """For the run of a planted bug, the length of its trace after the trigger."""
-        self.captions: list[tuple[float, str]] = []
-        """For a run of `what_breaks`, the times and captions of its `Story`."""
 
     def _supervise_world(self) -> None:
         self._supervisor = RuleSupervisor(

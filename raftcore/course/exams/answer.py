@@ -10,8 +10,9 @@ from raftcore.course.exams.problem import Problem, read_problem
 from raftcore.course.exams.proofs import why_impossible
 from raftcore.course.exams.search import Leadership, find_history
 from raftcore.errors import ControlError
-from raftcore.told_runs.chapter import as_html
-from raftcore.told_runs.teller import tell_terms
+from raftcore.told_runs.layout import as_html
+from raftcore.told_runs.offers import Purpose
+from raftcore.told_runs.teller import paragraphs, tell
 from raftcore.vocabulary.basic_types import ServerId
 
 UNKNOWN = "Unknown. The lab has found neither a run with these logs nor a proof that none exists."
@@ -43,8 +44,9 @@ class Possibility:
             self.text = UNKNOWN
         else:
             self.possible = True
-            chapters = tell_terms(self._cluster.trace, max_commands=0)
-            self.text = "\n".join([_opening(problem, self._history), *map(str, chapters)])
+            trace = self._cluster.trace
+            story = paragraphs(trace, tell(trace, Purpose.LOGS), len(trace))
+            self.text = "\n".join([_opening(problem, self._history), *story])
         self.text += _spacing_note(problem)
 
     def __repr__(self) -> str:
@@ -102,8 +104,8 @@ def can_arise(
     Examples:
         >>> can_arise({"S1": "1 2", "S2": "1 2", "S3": "1"})
         Yes. For example:
-        Term 1: S2 wins with the vote of S1. S2 appends entry 1, ...
-        Term 2: S1 wins with the vote of S2. A partition cuts off S3. ...
+        S2 leads term 1, with the votes of S1 and S2: 2 of 3. ...
+        S1 leads term 2, with the votes of S1 and S2: 2 of 3. ...
             Now S1 and S2 have "1 2"; S3 has "1".
         >>> can_arise({"S1": "1 3 2", "S2": None, "S3": None}).possible
         False

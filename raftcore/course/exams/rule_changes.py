@@ -15,7 +15,6 @@ from raftcore._support.reprs import short_repr
 from raftcore.arguments.public import public_class, public_function
 from raftcore.checks.violation import Violation
 from raftcore.cluster.api.cluster import Cluster
-from raftcore.cluster.api.handle import simulation_of
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.exams.departures import Departures
 from raftcore.course.exams.first_harm import until_first_harm
@@ -30,10 +29,10 @@ from raftcore.fuzz.liveness.majority_writes import PROGRESS, WAIT_MS
 from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.reports.counterexample import Counterexample
 from raftcore.fuzz.runner import LINEARIZABILITY, NEED_SESSIONS, replay, with_long_timeout
-from raftcore.told_runs.chapter import as_html, captions, describe_logs, fill
-from raftcore.told_runs.incidents import Note
-from raftcore.told_runs.teller import tell_terms
-from raftcore.told_runs.wording import describe_answer
+from raftcore.narration.clients import answer_clause
+from raftcore.told_runs.layout import as_html, describe_logs, fill
+from raftcore.told_runs.offers import Purpose
+from raftcore.told_runs.teller import Passage, captions, own_captions, paragraphs, tell
 from raftcore.user_code.common.errors import hide_wrapper_frames
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
@@ -286,13 +285,17 @@ def _tell_harm(counterexample: Counterexample, cluster: Cluster, rules: Rules) -
         end_ms = violation.at_ms
         end = violation.evidence[-1] + 1
     notes = _departure_notes(Departures(cluster.scenario, rules, end_ms), violation)
-    chapters = tell_terms(cluster.trace, end, inf, notes)
+    violations = [] if is_stuck else [violation]
+    passages = tell(
+        cluster.trace, Purpose.COUNTEREXAMPLE, end=end, violations=violations, notes=notes
+    )
     setting = _describe_setting(counterexample, cluster, rules)
     remarks = [
         f"This run does the same harm without the change to {name}."
         for name in _needless_changes(counterexample, rules)
     ]
-    lines = [fill(harm), "", fill(setting), *map(str, chapters), *map(fill, remarks)]
+    story = paragraphs(cluster.trace, passages, end)
+    lines = [fill(harm), "", fill(setting), *story, *map(fill, remarks)]
     if is_stuck:
         ending = _describe_standstill(cluster, end_ms)
         harm += f" {ending}"
@@ -304,11 +307,11 @@ def _tell_harm(counterexample: Counterexample, cluster: Cluster, rules: Rules) -
             "",
             fill(remarks[-1]),
         ]
-    story_captions = [(passage.at_ms, passage.text) for passage in captions(chapters)]
-    simulation_of(cluster).captions = [
-        (0.0, setting),
-        *story_captions,
-        (violation.at_ms, " ".join([harm, *remarks])),
+    last_caption = " ".join([harm, *remarks])
+    own_captions[cluster.trace] = [
+        Passage(0.0, 0, setting),
+        *captions(passages),
+        Passage(violation.at_ms, len(cluster.trace), last_caption, servers=violation.servers),
     ]
     return "\n".join(lines)
 
@@ -358,7 +361,7 @@ def _needless_changes(counterexample: Counterexample, rules: Rules) -> Iterator[
                 yield name
 
 
-def _departure_notes(departures: Departures, harm: Violation) -> list[Note]:
+def _departure_notes(departures: Departures, harm: Violation) -> list[Passage]:
     """Each rule's first departure. That may be harmless, so the one behind the harm is added."""
     if not departures.all:
         return []
@@ -378,7 +381,7 @@ def _departure_notes(departures: Departures, harm: Violation) -> list[Note]:
         labels[departures.all[-1]] = "A later departure"
     labels[first] = f"First departure from Raft{remark}"
     return [
-        Note(departure.at_ms, departure.position, f"{labels[departure]}: {departure.text}")
+        Passage(departure.at_ms, departure.position, f"{labels[departure]}: {departure.text}")
         for departure in sorted(labels, key=departures.all.index)
     ]
 
@@ -391,10 +394,10 @@ def _describe_harm(violation: Violation, cluster: Cluster) -> str:
         for event in cluster.trace[: violation.evidence[-1] + 1]
         if isinstance(event, Completed) and event.ok
     )
-    harm = f"{answer.client} is told that {describe_answer(answer)}"
+    harm = f"{answer.client} is told that {answer_clause(answer)}"
     for earlier in reversed(earlier_answers):
         if _key_of(earlier) == _key_of(answer):
-            harm += f", although {earlier.client} was told before that {describe_answer(earlier)}"
+            harm += f", although {earlier.client} was told before that {answer_clause(earlier)}"
             break
     return f"{harm}. No order of the commands explains that, which violates {LINEARIZABILITY}"
 

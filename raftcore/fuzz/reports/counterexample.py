@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from raftcore._support.console import unattended
 from raftcore.arguments.public import public_class
 from raftcore.checks.causes import Cause, Diagnosis
+from raftcore.checks.known_failures import replayed_failures
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
@@ -88,7 +89,7 @@ class Counterexample(Struct, frozen=True):
                 cluster.run_to(action.at_ms)
                 cluster.act(action)
             cluster.run_to(self.violation.at_ms)
-        simulation_of(cluster).replayed_failure = self.diagnosis
+        replayed_failures[cluster.trace] = self.diagnosis
         return cluster
 
     @property

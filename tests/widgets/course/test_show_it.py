@@ -68,7 +68,7 @@ CLAIMS: dict[str, Callable[..., bool]] = {
     r"(S\d+).*[Ii]ts commit index is (\d+)": lambda view, name, index: (
         view.servers[name].commit_index == int(index)
     ),
-    r"(S\d+) (?:steps down|restarts as a follower)": lambda view, name: (
+    r"(S\d+) (?:steps down|is restarted as a follower)": lambda view, name: (
         view.servers[name].role is Role.FOLLOWER
     ),
     r"(S\d+) crashes": lambda view, name: not view.servers[name].alive,

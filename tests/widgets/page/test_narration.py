@@ -34,7 +34,7 @@ def test_each_notable_moment_has_a_sentence():
     assert candidacy == Mentions(f"{leader} … candidate … term 1")
     assert votes == [Mentions(f"votes for {leader} … 1 of 3")] * 2
     assert f"{leader} leads term 1," in election
-    assert crash.startswith(f"{leader}, the leader of term 1, crashes.")
+    assert crash.startswith(f"{leader} crashes while it leads term 1.")
     assert [one["text"] for one in narrations(cluster) if one["step_only"]] == votes
 
 

@@ -8,11 +8,11 @@ from helpers.waiting import wait_until
 from raftcore import RECIPES, Cluster, Config, Rules
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.invariants import INVARIANTS
+from raftcore.checks.known_failures import replayed_failures
 from raftcore.checks.linearizability import Verdict
 from raftcore.checks.linearizability.history_checker import BUDGET
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
-from raftcore.cluster.api.handle import simulation_of
 from raftcore.vocabulary.messages import RequestVoteReply
 from widgets import Lab
 from widgets.play import run_checker as checking_module
@@ -406,7 +406,7 @@ def test_the_checks_show_a_violation_of_liveness_from_when_a_hunt_found_it() -> 
     cluster = Cluster(size=1)
     cluster.run_to(1_000)
     violation = Violation("Termination", 2_000, "worker waits", (), ())
-    simulation_of(cluster).replayed_failure = Diagnosis(violation, None)
+    replayed_failures[cluster.trace] = Diagnosis(violation, None)
     assert not checks_note(rows_to_frame(cluster)).alarming
 
     cluster.run_to(2_000)

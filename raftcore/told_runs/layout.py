@@ -1,11 +1,10 @@
-"""The parts of a run's story. A chapter lasts from one election that is won until the next."""
+"""Lays out a told run as text or HTML, and describes all logs in one sentence."""
 
 import re
 import textwrap
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator
 from html import escape
-from typing import Literal, NamedTuple
 
 from raftcore.facts.logs import has_entry, has_same_entry
 from raftcore.statemachine.sentence_text import describe_entry
@@ -21,45 +20,8 @@ INDENT = "    "
 
 NOTE_MARK = "  > "
 
-CAPTION_CHARACTERS = 300
-"""About five lines of a docked lab."""
-
 MAX_LISTED_ENTRIES = 16
 """A longer log is described by its length and its last term."""
-
-
-class Passage(NamedTuple):
-    """A few sentences about what happened up to `at_ms`.
-
-    A "prelude" tells a fault or a candidacy, and a "repair" the end of a fault. Both lead up to
-    what follows.
-    """
-
-    at_ms: float
-    text: str
-    kind: Literal["prelude", "repair", "win", "change", "answer", "note"] = "change"
-
-
-class Chapter(NamedTuple):
-    """The passages of one leader's time, and the logs afterwards; "" if none has changed.
-
-    A `note` ends a chapter early, and the next chapter goes on from there.
-    """
-
-    passages: Sequence[Passage]
-    logs: str
-    note: Passage | None = None
-
-    def __str__(self) -> str:
-        paragraphs = [fill(" ".join(passage.text for passage in self.passages))]
-        if self.logs:
-            logs = f"{INDENT}Now {self.logs}."
-            if len(logs) > LINE_WIDTH:  # Don't break a line inside a log.
-                logs = logs.replace("; ", f";\n{INDENT}{INDENT}")
-            paragraphs.append(logs)
-        if self.note:
-            paragraphs.append(fill(f"{NOTE_MARK}{self.note.text}"))
-        return "\n".join(filter(None, paragraphs))
 
 
 def fill(text: str) -> str:
@@ -75,31 +37,10 @@ def as_html(text: str) -> str:
     return "".join(f'<div style="{style}">{escape(line)}</div>' for line in text.splitlines())
 
 
-def captions(chapters: Iterable[Chapter]) -> list[Passage]:
-    """Join the passages into captions. Each has one win or one change, and what leads up to it."""
-    joined: list[Passage] = []
-    for chapter in chapters:
-        for passage in chapter.passages:
-            if joined and _continues(joined[-1], passage):
-                caption = joined.pop()
-                kind = "win" if caption.kind == "win" else passage.kind
-                joined.append(Passage(passage.at_ms, f"{caption.text} {passage.text}", kind))
-            else:
-                joined.append(passage)
-        if chapter.note:
-            joined.append(chapter.note)
-    return joined
-
-
-def _continues(caption: Passage, passage: Passage) -> bool:
-    if caption.kind == "note" or len(caption.text) + len(passage.text) >= CAPTION_CHARACTERS:
-        return False
-    is_same_moment = passage.at_ms == caption.at_ms  # Then one picture shows both.
-    if caption.kind == "win":
-        return is_same_moment and passage.kind != "win"
-    if caption.kind in ("prelude", "repair"):  # A fault is shown before it is repaired.
-        return is_same_moment or passage.kind != "repair"
-    return passage.kind == "answer" or (is_same_moment and passage.kind == "change")
+def logs_line(logs: str) -> str:
+    """The result of `describe_logs` as a line of its own. It never breaks inside a log."""
+    line = f"{INDENT}Now {logs}."
+    return line if len(line) <= LINE_WIDTH else line.replace("; ", f";\n{INDENT}{INDENT}")
 
 
 def describe_logs(view: ClusterView) -> str:
@@ -117,7 +58,8 @@ def describe_logs(view: ClusterView) -> str:
     if len(names_by_log) == 1 < len(view.servers):
         return f"all have {next(iter(names_by_log))}"
     return "; ".join(
-        f"{with_verb(names, 'has', 'have')} {log}" for log, names in names_by_log.items()
+        f"{join_with_and(names)} {'has' if len(names) == 1 else 'have'} {log}"
+        for log, names in names_by_log.items()
     )
 
 
@@ -141,13 +83,3 @@ def _describe_log(log: LogView) -> str:
     if log.base_index or last_index > MAX_LISTED_ENTRIES:
         return f"a log that ends with entry {last_index:,} of term {last_term}"
     return log_text(entry.term for entry in log)
-
-
-def with_verb(names: Iterable[ServerId], singular: str, plural: str) -> str:
-    """The names as the subject of a sentence, followed by the verb."""
-    name_list = list(names)
-    return f"{join_with_and(name_list)} {singular if len(name_list) == 1 else plural}"
-
-
-def as_sentence(clause: str) -> str:
-    return f"{clause[0].upper()}{clause[1:]}."

@@ -1,0 +1,182 @@
+"""What a story adds to an event's sentence, since its reader has not seen the moments before.
+
+Each function gives whole sentences about the state at the event's moment, or none.
+"""
+
+from collections.abc import Iterator
+
+from raftcore.facts.logs import has_same_entry, holders
+from raftcore.facts.outcomes import commit_at, deletion_at, win_at
+from raftcore.facts.reach import is_running
+from raftcore.facts.tallies import commits_as_raft, tally
+from raftcore.narration.moment import EventContext
+from raftcore.narration.replication import entry_phrase, newly_committed
+from raftcore.trace.log_view import LogView
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary import events
+from raftcore.vocabulary.actions import ChangeMembership
+from raftcore.vocabulary.basic_types import Index, Role
+from raftcore.vocabulary.commands import Append, Set
+from raftcore.vocabulary.known import Known
+from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.wording import entries_text, join_with_and
+
+MAX_NAMED_ENTRIES = 2
+
+MAX_SEARCHED_ENTRIES = 500
+"""How far before an entry to look for an earlier one with the same request."""
+
+MAX_SEARCHED_EVENTS = 5_000
+"""How far before the end of a membership change to look for its beginning."""
+
+
+def background(event: events.Event, context: EventContext, named: set[Entry]) -> Iterator[str]:
+    """The sentences that a reader needs in order to understand this event.
+
+    `named` has the entries whose commands the reader knows from their appends, and is updated.
+    """
+    view = context.after
+    match event:
+        case events.Acted() | events.Crashed() | events.Halted() if not context.moment.only_logs:
+            for leader in view.leaders:
+                yield from _lack_of_majority(view, leader, f"the leader {leader.id}")
+        case events.MembershipChangeEnded(why=""):
+            yield from _changed_voters(event, context)
+        case _ if view.known < Known.FIGURE_2:
+            return
+        case events.RoleChanged(role=Role.CANDIDATE):
+            yield from _lack_of_majority(view, view.servers[event.server], event.server)
+        case events.RoleChanged(role=Role.LEADER):
+            yield from _later_last_term(event, context)
+        case events.PreVoteStarted():
+            server = view.servers[event.server]
+            for sentence in _lack_of_majority(view, server, server.id):
+                yield f"{sentence} Without a majority, its term stays at {server.current_term}."
+        case events.EntriesAppended() if view.servers[event.server].role is not Role.LEADER:
+            index = event.first_index + len(event.entries) - 1
+            log = view.servers[event.server].log
+            if len(holders(view, log, index)) > 1:
+                yield f"Entry {index} is now on {holders_text(view, log, index)}."
+        case events.EntriesAppended(entries=[entry]):
+            named.add(entry)
+        case events.LogTruncated() if not context.moment.only_logs:
+            if deletion := deletion_at(context.moment.trace, context.position):
+                yield from _commands(deletion.step.before.log, deletion.indexes, "was", set())
+        case events.Committed() if context.server(event.server).role is Role.LEADER:
+            yield from _committed_entries(event, context, named)
+
+
+def _lack_of_majority(view: ClusterView, server: ServerView, subject: str) -> Iterator[str]:
+    configuration = server.configuration
+    if not view.uses("is_quorum") or server.id not in configuration.all_voters:
+        return
+    cut_directions = {ends for ends, link in view.links.items() if not link.up}
+    peers = [
+        name
+        for name in configuration.all_voters
+        if name != server.id
+        and name in view.servers
+        and is_running(view.servers[name])
+        and cut_directions.isdisjoint({(name, server.id), (server.id, name)})
+    ]
+    if tally(configuration, {server.id, *peers}).is_met:
+        return
+    if peers:
+        yield f"Only {join_with_and(peers)} can answer {subject}, which makes no majority."
+    else:
+        yield f"No other voter can answer {subject}."
+
+
+def _changed_voters(event: events.MembershipChangeEnded, context: EventContext) -> Iterator[str]:
+    """How the leader's configuration differs from the one that it had when it was asked."""
+    trace = context.moment.trace
+    new = context.server(event.server).configuration
+    for position in range(context.position, max(context.position - MAX_SEARCHED_EVENTS, 0), -1):
+        if isinstance(getattr(trace[position], "action", None), ChangeMembership):
+            old = trace.view_after(position).servers[event.server].configuration
+            yield from (f"{name} is now a voter." for name in new.voters if name not in old.voters)
+            for name in sorted({*old.voters, *new.learners} - {*new.voters, *old.learners}):
+                yield f"{name} is now {'a learner' if name in new.learners else 'not a member'}."
+            return
+
+
+def _later_last_term(event: events.RoleChanged, context: EventContext) -> Iterator[str]:
+    """Why a server has voted for a winner that lacks one of its entries (§5.4.1)."""
+    votes = win_at(context.moment.trace, context.position).votes
+    own_log = context.server(event.server).log
+    for name in votes.counted_voters if votes else ():
+        log = context.server(name).log
+        if log.end[0] < own_log.end[0] and not has_same_entry(own_log, log, log.last_index):
+            yield (
+                f"{event.server}'s log ends in a later term than {name}'s, "
+                "which makes it more up to date."
+            )
+            return
+
+
+def holders_text(view: ClusterView, log: LogView, index: Index) -> str:
+    """The servers that have this log's entry, such as "S1 and S2" or "all servers"."""
+    names = holders(view, log, index)
+    return "all servers" if len(names) == len(view.servers) > 1 else join_with_and(names)
+
+
+def _committed_entries(
+    event: events.Committed, context: EventContext, named: set[Entry]
+) -> Iterator[str]:
+    commit = commit_at(context.moment.trace, context.position)
+    indexes = newly_committed(commit, context) if commit else range(0)
+    if not indexes:
+        return
+    leader = context.server(event.server)
+    log = leader.log
+    older = [index for index in indexes if log.term_at(index) < leader.current_term]
+    if 0 < len(older) < len(indexes) and commits_as_raft(context.before, leader):
+        subject = entries_text(older[0], older[-1])
+        yield f"Counting copies can't commit {subject}, from before term {leader.current_term}."
+    if context.moment.only_logs:
+        return
+    for index in indexes:
+        if first_index := _first_index_of_request(log, index):
+            yield f"Entry {index} repeats entry {first_index}, {entry_phrase(log[index])}."
+            yield from _second_execution(log, first_index, index, event, context)
+            return
+    if len(indexes) == 1 and log[indexes[0]].command is None:
+        yield f"Entry {indexes[0]} is a no-op."
+    yield from _commands(log, indexes, "is", named)
+
+
+def _commands(log: LogView, indexes: range, verb: str, named: set[Entry]) -> Iterator[str]:
+    """What the last few entries of clients hold."""
+    entries = {index: log[index] for index in indexes if log[index].client_id}
+    for index, entry in list(entries.items())[-MAX_NAMED_ENTRIES:]:
+        if entry not in named:
+            yield f"Entry {index} {verb} {entry_phrase(entry)}."
+
+
+def _first_index_of_request(log: LogView, index: Index) -> Index:
+    """The latest earlier entry with the same request of the same client; 0 if there is none."""
+    entry = log[index]
+    if not entry.client_id or entry.sequence_num <= 0:
+        return 0
+    for earlier in range(index - 1, max(log.base_index, index - MAX_SEARCHED_ENTRIES), -1):
+        other = log[earlier]
+        if (other.client_id, other.sequence_num) == (entry.client_id, entry.sequence_num):
+            return earlier
+    return 0
+
+
+def _second_execution(
+    log: LogView, first_index: Index, index: Index, event: events.Committed, context: EventContext
+) -> Iterator[str]:
+    """That no session has stopped a repeated write, and whose write it overwrites (§8)."""
+    applied = (it for it in context.later(events.Applied, event.server) if it.index == index)
+    key = next((it.changed_key for it in applied if not it.repeated), None)
+    if key is None:
+        return
+    ending = ""
+    for between in range(first_index + 1, index):
+        command = log[between].command
+        is_write = isinstance(command, Set | Append) and command.key == key
+        if is_write and isinstance(log[index].command, Set):
+            ending = f", and overwrites entry {between}, {entry_phrase(log[between])}"
+    yield f"It is carried out again{ending}."

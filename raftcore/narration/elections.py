@@ -36,6 +36,7 @@ def leader_elected(event: events.RoleChanged, context: EventContext) -> Narratio
     elif win.votes and (voters := win.votes.counted_voters):
         noun = "vote" if len(voters) == 1 else "votes"
         text += f", with the {noun} of {join_with_and(voters)}: {voters_text(win.votes)}"
+        text += "" if win.votes.is_met else ", which is no majority"
     if miscount := _miscount_text(win.refusers, win.nonvoters):
         text += f". It also counts {miscount}"
     return about_step(f"{text}. §5.2", context.step)

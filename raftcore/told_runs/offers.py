@@ -34,7 +34,7 @@ class Rank(IntEnum):
 MOST_MOMENTS = {Rank.POINT: 14, Rank.CONTEXT: 14, Rank.DETAIL: 9, Rank.ROUTINE: 4}
 """Events of a rank are added up to this many moments. A story's ending takes one more."""
 
-EVERYDAY_TURNING_POINTS = 11
+EVERYDAY_TURNING_POINTS = 9
 """A run with more of them gets further moments for other events, in proportion."""
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from raftcore.checks.violation import Violation
-from raftcore.facts.outcomes import append_at, commit_at
+from raftcore.facts.outcomes import append_at, commit_at, deletion_at
 from raftcore.facts.steps import step_at
 from raftcore.facts.tallies import split_vote
 from raftcore.facts.verdicts import verdict
@@ -97,12 +97,14 @@ def _causes(trace: Trace, violation: Violation) -> Iterable[int]:
 
 
 def _departs(trace: Trace, position: int) -> bool:
-    """Whether this event is a vote, an append or a commit that Figure 2 does not allow."""
+    """Whether this event is a vote or a change of a log that Figure 2 does not allow."""
     match trace[position]:
         case ev.VoteGranted():
             step = step_at(trace, position)
             if isinstance(step.message, RequestVote) and step.before.reports_log:
                 return bool(verdict(step.before, step.message).reason)
+        case ev.LogTruncated() if deletion := deletion_at(trace, position):
+            return not deletion.is_conflict
         case ev.EntriesAppended() if append := append_at(trace, position):
             return bool(append.refusal or append.unsent)
         case ev.Committed() if (
@@ -185,7 +187,8 @@ class _RoleOffers:
             if isinstance(self._trace[place], ev.Acted):
                 break
             if isinstance(self._trace[place], kinds):
-                offers.require(place)
+                if not isinstance(self._trace[place], ev.RoleChanged):  # Its outcome ranks it.
+                    offers.require(place)
                 return
         offers.require(position)
 
@@ -199,8 +202,9 @@ class _RoleOffers:
             self._offers.require(position)
         elif event.role is Role.CANDIDATE:
             self._candidacies.setdefault(event.term, []).append(self._campaign(name, position))
-        elif has_led and self._purpose is not Purpose.LOGS:
-            self._offers.require(position)
+        elif has_led:
+            rank = Rank.TURNING_POINT if self._purpose is Purpose.COUNTEREXAMPLE else Rank.POINT
+            self._offers.add(rank, "step down", position, member=position)
 
     def _campaign(self, name: ServerId, position: int) -> _Candidacy:
         self._campaign_starts[name] = position

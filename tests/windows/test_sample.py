@@ -25,7 +25,7 @@ server/test_server.py
 statemachine/test_store.py
 storage/test_wal_format.py
 study/test_folder_names.py
-told_runs/test_terms.py
+told_runs/test_points.py
 trace/test_identity.py
 user_code/common/test_timeout.py
 vocabulary/test_dependent_defaults.py

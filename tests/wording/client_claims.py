@@ -176,5 +176,6 @@ def have_an_entry(scene: Scene, index: int, said: set[str] | None) -> None:
 
 @claim(rf"(?:<S> appends (?:<A>'s )?{COMMAND} as entry <N>)")
 def appends_a_command(scene: Scene, name: str, client: str | None, text: str, index: int) -> None:
-    scene.about(name)
-    holds(scene, index, None, client, text)
+    appends = [it for _, it in scene.events(ev.EntriesAppended, name) if it.first_index == index]
+    need(appends, "it appends no such entry")
+    _need_content(appends[0].entries[0], None, client, text)

@@ -151,6 +151,11 @@ def wins_with_votes(
     need(fits, f"those are {winner.shares(voters)}")
 
 
+@claim("<S> leads term \\d+, with the votes? of <TO>: [^.]*, which is no majority")
+def wins_without_a_majority(scene: Scene, name: str, voters: set[str]) -> None:
+    scene.state(name, lambda it: not it.is_majority(voters), "that is a majority")
+
+
 @claim(r"(?:^|\. )<S> leads term <N>", "<S> became the leader of term <N>")
 def becomes_leader(scene: Scene, name: str, term: int) -> None:
     scene.in_role(name, "leader", term)
@@ -597,6 +602,8 @@ def commits_for_the_first_time(
         for at, commit in scene.account.events(ev.Committed, other):
             committer = scene.account.servers[at][other]
             if at <= scene.begin and commit.index >= index and committer.role == "leader":
+                if other != name and committer.term == scene.servers[name].term:
+                    continue  # Two leaders of one term make entries that only look the same.
                 earlier = committer.entry(index)
                 need(earlier not in entries, f"{other} has committed entry {index} before")
 

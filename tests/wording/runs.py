@@ -96,7 +96,9 @@ def _late_snapshot(*, is_duplicated: bool) -> Cluster:
     cluster.restart(follower)
     cluster.run_until(lambda: _in_flight(cluster, "data"))
     if is_duplicated:
-        cluster.duplicate_message(_in_flight(cluster, "data")[0])
+        message = _in_flight(cluster, "data")[0]
+        cluster.duplicate_message(message)
+        cluster.delay_message(message, 50)
     else:
         cluster.time_out(follower)
     cluster.run_for(100)

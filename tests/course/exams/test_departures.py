@@ -3,7 +3,6 @@
 import re
 from contextlib import suppress
 from functools import cache
-from math import inf
 
 import pytest
 from helpers.mentions import Mentions
@@ -14,9 +13,9 @@ from raftcore import Cluster, RuleError, Rules
 from raftcore.course.exams.departures import DepartureNote, Departures
 from raftcore.course.exams.harm_runs import HarmRun, Stage
 from raftcore.course.exams.rule_changes import SETTINGS_BY_RULE, TEXTBOOK
-from raftcore.told_runs.chapter import captions
-from raftcore.told_runs.incidents import Note
-from raftcore.told_runs.teller import tell_terms
+from raftcore.told_runs.layout import NOTE_MARK
+from raftcore.told_runs.offers import Purpose
+from raftcore.told_runs.teller import Passage, paragraphs, tell
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.messages import AppendEntries, RequestVote
@@ -201,34 +200,24 @@ def names_in(text: str) -> list[str]:
     return re.findall(r"S\d", text)
 
 
-ENTRIES = r"entr(?:y|ies) (\d+)(?:–(\d+))?"
-NAMES = r"((?:S\d(?:, | and )?)+|all others)"
-
-
-def told_log_lengths(story: str, servers: tuple[str, ...]) -> dict[str, int]:
-    """How long each log is, for a reader who has only these sentences."""
-    lengths = dict.fromkeys(servers, 0)
-    for sentence in story.split(". "):
-        for name, first, last in re.findall(rf"(S\d) (?:also )?appends? {ENTRIES}", sentence):
-            lengths[name] = int(last or first)
-        for names, first, _ in re.findall(rf"{NAMES} deletes? \D*{ENTRIES}", sentence):
-            lengths |= dict.fromkeys(names_in(names), int(first) - 1)
-        if "copies" in sentence:
-            leader = names_in(sentence)[0]
-            for first, last, names in re.findall(rf"(?:it|them|{ENTRIES}) to {NAMES}", sentence):
-                followers = names_in(names) or set(servers) - {leader}
-                lengths |= dict.fromkeys(followers, int(last or first or lengths[leader]))
-    return lengths
-
-
 def story_before(departure: DepartureNote, cluster: Cluster) -> str:
-    notes = [Note(departure.at_ms, departure.position, departure.text)]
-    texts = []
-    for chapter in tell_terms(cluster.trace, max_commands=inf, notes=notes):
-        texts += [passage.text for passage in chapter.passages]
-        if chapter.note:
-            return " ".join(texts)
-    raise AssertionError("the story lacks the note")
+    trace = cluster.trace
+    notes = [Passage(departure.at_ms, departure.position, departure.text)]
+    passages = tell(trace, Purpose.COUNTEREXAMPLE, notes=notes)
+    story, mark, _ = "\n".join(paragraphs(trace, passages, len(trace))).partition(NOTE_MARK)
+    assert mark
+    return " ".join(story.split())
+
+
+def told_log_length(story: str, name: str) -> int:
+    """How long the server's log is in the last line that shows the logs."""
+    _, word, line = story.rpartition("Now ")
+    for part in line.split(".")[0].split("; ") if word else ():
+        if re.match(rf"all |[^\"]*{name}", part):
+            if match := re.search(r"ends with entry (\d+)", part):
+                return int(match[1])
+            return len(part.split('"')[1].split()) if '"' in part else 0
+    return 0
 
 
 @pytest.mark.parametrize("name", CASES)
@@ -240,15 +229,15 @@ def test_the_log_in_a_note_is_the_one_that_the_story_has_told_so_far(name: str):
         lengths += map(int, re.findall(r"log ends at index (\d+)", situation))
         if "an empty log" in situation:
             lengths.append(0)
-        told_lengths = told_log_lengths(story_before(departure, cluster), cluster.server_ids)
-        assert set(lengths) <= {told_lengths[departure.server]}, departure.text
+        told_length = told_log_length(story_before(departure, cluster), departure.server)
+        assert set(lengths) <= {told_length}, departure.text
 
 
 @pytest.mark.parametrize("name", CASES)
 def test_notes_and_the_captions_around_them_are_in_the_order_of_time(name: str):
     cluster, departures = run_with_departures(name)
-    notes = [Note(it.at_ms, it.position, it.text) for it in departures]
-    passages = captions(tell_terms(cluster.trace, max_commands=inf, notes=notes))
+    notes = [Passage(it.at_ms, it.position, it.text) for it in departures]
+    passages = tell(cluster.trace, Purpose.COUNTEREXAMPLE, notes=notes)
     assert sum(passage.kind == "note" for passage in passages) == len(notes)
     times = [passage.at_ms for passage in passages]
     assert times == sorted(times)
@@ -259,7 +248,7 @@ def test_a_win_or_a_commit_is_told_after_the_departure_that_causes_it(name: str)
     cluster, departures = run_with_departures(name)
     story = story_before(departures[0], cluster)
     term = numbers_in(departures[0].text, "term")[0]
-    consequence = f"Term {term}: {departures[0].server} wins" if name == "counting" else "although"
+    consequence = f"{departures[0].server} leads term {term}" if name == "counting" else "although"
     assert consequence not in story
 
 

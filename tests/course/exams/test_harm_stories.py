@@ -81,7 +81,8 @@ def test_a_story_has_each_departure_at_its_moment_and_ends_with_the_harm(name: s
     steps = Story("A change", cluster).steps
     departures = Departures(cluster.scenario, RULES[name], cluster.now_ms).all
     departure_steps = [step for step in steps if "In Raft, it would" in step.caption]
-    assert len(departure_steps) == words_of(name).count("In Raft, it would") > 0
+    count = sum(step.caption.count("In Raft, it would") for step in departure_steps)
+    assert count == words_of(name).count("In Raft, it would") > 0
     for step in departure_steps:
         assert step.at_ms in [note.at_ms for note in departures if note.text in step.caption]
     assert steps[-1].at_ms == cluster.now_ms

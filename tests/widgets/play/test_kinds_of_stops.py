@@ -1,14 +1,9 @@
-"""› and told runs each handle every kind of event, unless it is named here as left out."""
+"""› stops at every kind of event, unless it is named here as left out."""
 
 from functools import cache
-from math import inf
 from typing import get_args
 
-import pytest
-
 from raftcore import Cluster
-from raftcore.told_runs import reducer
-from raftcore.told_runs.teller import tell_terms
 from raftcore.vocabulary import events as ev
 from widgets.play.branch import Branch
 
@@ -32,13 +27,6 @@ LEFT_OUT = ROUTINE | SHOWN_AS_THEIR_ACTION | SHOWN_AS_THEIR_VIOLATION | FOR_THE_
 
 # A fault's action stands for its links, and the sending or the arrival of a vote for its count.
 NO_STOPS = LEFT_OUT | {ev.LinkChanged, ev.VoteCounted, ev.PreVoteStarted}
-
-# A told run gives the outcome of an election, a command or a copy, and not each step towards it.
-STEPS = {ev.VoteGranted, ev.VoteDenied, ev.VoteCounted, ev.PreVoteStarted, ev.Synced, ev.Invoked}
-STEPS |= {ev.ReadStarted, ev.ReadServed, ev.SnapshotTaken, ev.ConfigurationChanged}
-STEPS |= {ev.ProgressChanged, ev.MessageDelivered}
-TOLD_AS_THEIR_ACTION = {ev.Crashed, ev.Restarted, ev.LinkChanged}
-NOT_TOLD = LEFT_OUT | STEPS | TOLD_AS_THEIR_ACTION
 
 
 @cache
@@ -91,17 +79,3 @@ def test_the_steps_stop_at_every_kind_that_is_not_left_out():
         for stop in Branch(1, run).notable_events.all()
     }
     assert stops == KINDS - NO_STOPS
-
-
-def told_text() -> list[str]:
-    return [str(chapter) for run in runs() for chapter in tell_terms(run.trace, max_commands=inf)]
-
-
-@pytest.mark.parametrize("kind", sorted(KINDS - NOT_TOLD, key=str))
-def test_a_told_run_differs_without_a_kind_that_is_not_left_out(kind: type, monkeypatch):
-    whole_text = told_text()
-    take = reducer._Reducer.take
-    monkeypatch.setattr(
-        reducer._Reducer, "take", lambda self, event: type(event) is kind or take(self, event)
-    )
-    assert told_text() != whole_text

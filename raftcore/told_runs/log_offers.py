@@ -127,10 +127,11 @@ class LogOffers:
         for index, entry in enumerate(entries, first_index):
             if entry is None:
                 continue
-            if entry.term < term:
+            if entry.term < term:  # Its proposal stays, since its own leader did not commit it.
                 offers.add(Rank.POINT, "older entry", position)
-            elif proposal := self._proposals.pop((index, entry.term), None):
-                if event.at_ms - entry.at_ms > LATE_MS:
+            else:
+                proposal = self._proposals.pop((index, entry.term), None)
+                if proposal and event.at_ms - self._trace[proposal.position].at_ms > LATE_MS:
                     offers.add(Rank.POINT, "late commit", proposal.position, position)
             command = entry.command
             if isinstance(command, Command) and not isinstance(command, Get | OpenSession):
@@ -148,13 +149,13 @@ class LogOffers:
     def _absorb_progress(self, event: ev.ProgressChanged, position: int) -> None:
         log = self._logs[event.server]
         index = event.match_index
+        entry = log[index - 1] if self.highest_commit < index <= len(log) else None
         if event.state is FollowerState.SNAPSHOT:
             self._switches.setdefault(event.follower, position)
-        elif self.highest_commit < index <= len(log) and (entry := log[index - 1]):
-            if entry.term < self._leaders.get(event.server, 0):  # as in Figure 8
-                leader = self._trace.view_after(position + 1).servers[event.server]
-                if confirmations(leader, index).is_met:
-                    self._offers.add(Rank.POINT, "waiting entry", position)
+        elif entry and entry.term < self._leaders.get(event.server, 0):  # as in Figure 8
+            leader = self._trace.view_after(position + 1).servers[event.server]
+            if confirmations(leader, index).is_met:
+                self._offers.add(Rank.POINT, "waiting entry", position)
 
     def finish(self, end_ms: float) -> None:
         """Offer what is known only at the end, such as the entries that were never committed."""

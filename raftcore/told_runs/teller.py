@@ -129,7 +129,7 @@ def captions(passages: Iterable[Passage]) -> Iterator[Passage]:
 
 
 def paragraphs(trace: Trace, passages: Sequence[Passage], end: int) -> Iterator[str]:
-    """A paragraph for each leader and for each note, and between them the logs that have changed."""
+    """A paragraph for each leader and for each note, and the logs whenever they have changed."""
     told_logs = describe_logs(trace.view_after(0))
     sentences: list[str] = []
     for passage in [*passages, Passage(0.0, end, "", "win")]:

@@ -213,7 +213,8 @@ def starts_a_transfer(scene: Scene, name: str, target: str) -> None:
 
 
 @claim(
-    "<S>'s transfer of leadership has failed: <S> did not become leader( within an election timeout)?"
+    "<S>'s transfer of leadership has failed: <S> did not become leader"
+    "( within an election timeout)?"
 )
 def fails_to_transfer(scene: Scene, name: str, target: str, too_late: str | None) -> None:
     account = scene.account

@@ -668,7 +668,8 @@ def loses_pieces(scene: Scene, name: str) -> None:
 
 
 @claim(
-    "<S> is restarted as a follower\\. Its (disk|files) kept term <N> and (?:its log up to entry <N>)?"
+    "<S> is restarted as a follower\\. Its (disk|files) kept term <N> and "
+    "(?:its log up to entry <N>)?"
 )
 def restarts(scene: Scene, name: str, keeper: str, term: int, index: int | None) -> None:
     _, server = _change(scene, name, lambda old, new: new.up and not old.up, "it does not")

@@ -385,7 +385,7 @@ def test_links_that_change_together_are_counted():
     cluster = led_by_s1(5)
     for name in ("S3", "S4", "S5"):
         cluster.set_link("S1", name, up=False)
-    assert latest(cluster).text == Mentions("3 links … 3 are cut")
+    assert latest(cluster).text == Mentions("links from S1 to S3, S4 and S5 are cut")
     cluster.run_for(1)
     for source, target in (("S1", "S2"), ("S2", "S1")):
         cluster.set_link(source, target, up=False)

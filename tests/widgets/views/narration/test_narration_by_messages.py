@@ -129,7 +129,7 @@ CLAIMS: dict[str, Callable[..., bool]] = {
         was_told_of_commit
     ),
     rf"{S} has stored entry (\d+), and sends it": sends_the_entry,
-    rf"{S} restarts .* disk kept .* up to entry (\d+)": disk_has_kept,
+    rf"{S} is restarted .* disk kept .* up to entry (\d+)": disk_has_kept,
     rf"\S+ \S+ reaches {S}(?:, which no longer|, and changes|, and brings|: S\d+ still)": (
         is_handled_at_once
     ),

@@ -1,1 +1,1 @@
-"""Short texts for commands, events, faults and messages, from which sentences and labels are made."""
+"""Short texts for commands, events, faults and messages, for sentences and labels."""

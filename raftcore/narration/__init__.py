@@ -189,7 +189,7 @@ def _with_other_actions(text: str, moment: Moment) -> str:
     other_actions.sort(key=lambda action: not isinstance(action, Submit))
     named_actions = other_actions[-MAX_ACTIONS:]
     earlier_texts = dict.fromkeys(
-        _past_text(action) for action in named_actions if not isinstance(action, Submit)
+        _action_text(action) for action in named_actions if not isinstance(action, Submit)
     )
     command_texts = [_submit_text(action) for action in named_actions if isinstance(action, Submit)]
     text, citation = split_citation(text)
@@ -222,7 +222,7 @@ def _with_other_changes(narration: Narration, event: events.Event, moment: Momen
     return replace(narration, text=f"{text}. Also, {join_with_and(clauses)}.{citation}")
 
 
-def _past_text(action: Action) -> str:
+def _action_text(action: Action) -> str:
     match action:
         case SetConfig():
             return change_text(action)

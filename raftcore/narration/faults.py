@@ -142,6 +142,7 @@ def acted(event: events.Acted, context: EventContext) -> Narration | None:
         return narrate_action(action, context)
     if isinstance(action, actions.MessageAction):
         return _message_changed(action, context)
+    assert not isinstance(action, actions.Partition | actions.Submit), "they are in ACTIONS"
     names = (getattr(action, field, None) for field in ("server", "source", "target", "client"))
     subjects = tuple(name for name in names if isinstance(name, str))
     return Narration(f"{_capitalised(action.describe())}.", subjects)
@@ -265,7 +266,7 @@ def _links_changed(
     are_all_cut = all(not context.after.links.get(pair, healthy).up for pair in directions)
     if faults == CUT and are_all_cut and 1 in (len(sources), len(targets)):
         text = f"The links from {join_with_and(sources)} to {join_with_and(targets)} are cut."
-        return Narration(f"{text} §5.5", tuple(min(sources, targets, key=len)))
+        return Narration(f"{text} §5.5", (sources[0] if len(sources) == 1 else targets[0],))
     pairs = {frozenset(direction) for direction in directions}
     if action.up is not UNSET:
         cut_count = len(pairs & cut_links(context.after))

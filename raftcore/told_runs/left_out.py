@@ -72,7 +72,9 @@ def _append_clauses(trace: Trace, gap: range) -> Iterator[str]:
     counts: Counter[str] = Counter()
     for position in gap:
         event = trace[position]
-        if type(event) is ev.EntriesAppended and event.server in trace.view_after(position).leaders:
+        if type(event) is not ev.EntriesAppended:
+            continue
+        if trace.view_after(position).servers[event.server].role is Role.LEADER:
             counts[event.server] += len(event.entries)
     for name, count in counts.items():
         yield f"{name} appends {counted(count, 'more entry', 'more entries')}"

@@ -47,7 +47,7 @@ class Story:
         title: The heading, in plain text.
         run: A cluster or a recording that has reached the last step.
         steps: One or more steps, in chronological order. By default, the lab tells the run so far
-            by itself, with a step for each action and each new leader, and for the events that
+            by itself, with a step for each fault and each new leader, and for the events that
             matter most. For the cluster of `what_breaks`, it also stops at the departures from Raft
             and at the harm.
 

@@ -30,7 +30,7 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.actions import Action, CreateServer, Partition, SetConfig, SetLink, Submit
-from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.basic_types import Index, Role
 from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, entries_text, join_with_and
@@ -138,17 +138,23 @@ def narrate_events(
     Each has its background in place of its aside. An event has no sentence of its own if another
     one's covers it, as for servers that crash together.
     """
-    named_entries: set[Entry] = set()
+    named_entries: dict[Entry, Index] = {}
     for _, group in groupby(positions, key=lambda position: trace[position].at_ms):
-        told_sentences: set[str] = set()
+        previous_text = ""
+        told_background: set[str] = set()
         for context, narration in reversed([*_own_narrations(trace, [*group], only_logs)]):
             event = trace[context.position]
             text, citation = split_citation(narration.text.replace(narration.aside, "", 1))
-            sentences = [f"{text}.", *background(event, context, named_entries)]
-            if sentences[0] not in told_sentences:
-                text = " ".join(it for it in sentences if it not in told_sentences)
-                told_sentences.update(sentences)
-                yield context.position, replace(narration, text=text + citation)
+            if text == previous_text:  # as for two servers whose timers run out together
+                continue
+            previous_text = text
+            sentences = background(event, context, named_entries)
+            news = [sentence for sentence in sentences if sentence not in told_background]
+            told_background.update(news)
+            yield (
+                context.position,
+                replace(narration, text=" ".join([f"{text}.", *news]) + citation),
+            )
 
 
 def _own_narrations(
@@ -191,7 +197,7 @@ def _with_other_actions(text: str, moment: Moment) -> str:
     earlier_texts = dict.fromkeys(
         _action_text(action) for action in named_actions if not isinstance(action, Submit)
     )
-    command_texts = [_submit_text(action) for action in named_actions if isinstance(action, Submit)]
+    command_texts = [_action_text(action) for action in named_actions if isinstance(action, Submit)]
     text, citation = split_citation(text)
     if earlier_texts:
         text += f". Just before: {', '.join(earlier_texts)}"
@@ -224,6 +230,8 @@ def _with_other_changes(narration: Narration, event: events.Event, moment: Momen
 
 def _action_text(action: Action) -> str:
     match action:
+        case Submit():
+            return f"{action.client} asks to {command_text(action.command)}"
         case SetConfig():
             return change_text(action)
         case Partition():
@@ -231,10 +239,6 @@ def _action_text(action: Action) -> str:
         case SetLink():
             return f"the link from {action.source} to {action.target} changed"
     return action.past_label() or action.describe()
-
-
-def _submit_text(action: Submit) -> str:
-    return f"{action.client} asks to {command_text(action.command)}"
 
 
 def _narrate_moment(moment: Moment) -> Narration | None:

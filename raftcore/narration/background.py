@@ -4,9 +4,10 @@ Each function gives whole sentences about the state at the event's moment, or no
 """
 
 from collections.abc import Iterator
+from itertools import islice
 
 from raftcore.facts.logs import has_same_entry, holders
-from raftcore.facts.outcomes import commit_at, deletion_at, win_at
+from raftcore.facts.outcomes import Committed, commit_at, deletion_at, win_at
 from raftcore.facts.reach import is_running
 from raftcore.facts.tallies import commits_as_raft, tally
 from raftcore.narration.moment import EventContext
@@ -14,7 +15,7 @@ from raftcore.narration.replication import entry_phrase, newly_committed
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.actions import ChangeMembership
+from raftcore.vocabulary.actions import ChangeMembership, TimeOut
 from raftcore.vocabulary.basic_types import Index, Role
 from raftcore.vocabulary.commands import Append, Set
 from raftcore.vocabulary.known import Known
@@ -30,10 +31,12 @@ MAX_SEARCHED_EVENTS = 5_000
 """How far before the end of a membership change to look for its beginning."""
 
 
-def background(event: events.Event, context: EventContext, named: set[Entry]) -> Iterator[str]:
+def background(
+    event: events.Event, context: EventContext, named: dict[Entry, Index]
+) -> Iterator[str]:
     """The sentences that a reader needs in order to understand this event.
 
-    `named` has the entries whose commands the reader knows from their appends, and is updated.
+    `named` has the entries that the reader knows from their appends, and is updated.
     """
     view = context.after
     match event:
@@ -44,7 +47,12 @@ def background(event: events.Event, context: EventContext, named: set[Entry]) ->
             yield from _changed_voters(event, context)
         case _ if view.known < Known.FIGURE_2:
             return
+        case events.ConfigurationChanged(configuration=configuration, index=index):
+            kind = "joint configuration" if configuration.is_joint else "configuration"
+            yield f"{event.server} has appended this {kind} as entry {index}, and uses it at once."
         case events.RoleChanged(role=Role.CANDIDATE):
+            if isinstance(context.moment.action, TimeOut) and not context.moment.only_logs:
+                yield "That timeout is forced."
             yield from _lack_of_majority(view, view.servers[event.server], event.server)
         case events.RoleChanged(role=Role.LEADER):
             yield from _later_last_term(event, context)
@@ -53,15 +61,12 @@ def background(event: events.Event, context: EventContext, named: set[Entry]) ->
             for sentence in _lack_of_majority(view, server, server.id):
                 yield f"{sentence} Without a majority, its term stays at {server.current_term}."
         case events.EntriesAppended() if view.servers[event.server].role is not Role.LEADER:
-            index = event.first_index + len(event.entries) - 1
-            log = view.servers[event.server].log
-            if len(holders(view, log, index)) > 1:
-                yield f"Entry {index} is now on {holders_text(view, log, index)}."
-        case events.EntriesAppended(entries=[entry]):
-            named.add(entry)
+            yield from _other_holders(event, context)
+        case events.EntriesAppended(entries=[entry]) if not context.moment.only_logs:
+            yield from _proposal(entry, event, view, named)
         case events.LogTruncated() if not context.moment.only_logs:
             if deletion := deletion_at(context.moment.trace, context.position):
-                yield from _commands(deletion.step.before.log, deletion.indexes, "was", set())
+                yield from _commands(deletion.step.before.log, deletion.indexes, "was", {})
         case events.Committed() if context.server(event.server).role is Role.LEADER:
             yield from _committed_entries(event, context, named)
 
@@ -114,18 +119,61 @@ def _later_last_term(event: events.RoleChanged, context: EventContext) -> Iterat
             return
 
 
-def holders_text(view: ClusterView, log: LogView, index: Index) -> str:
-    """The servers that have this log's entry, such as "S1 and S2" or "all servers"."""
-    names = holders(view, log, index)
-    return "all servers" if len(names) == len(view.servers) > 1 else join_with_and(names)
+def _other_holders(event: events.EntriesAppended, context: EventContext) -> Iterator[str]:
+    """Who has a follower's new entry, apart from the server that has sent it."""
+    view = context.after
+    index = event.first_index + len(event.entries) - 1
+    names = holders(view, view.servers[event.server].log, index)
+    delivery = context.step.delivery
+    others = [name for name in names if name not in (event.server, delivery and delivery.source)]
+    if len(names) == len(view.servers):
+        yield f"All servers have the same entry {index} now."
+    elif others:
+        verb = "has" if len(others) == 1 else "have"
+        yield f"{join_with_and(others)} {verb} the same entry {index}."
+
+
+def _proposal(
+    entry: Entry, event: events.EntriesAppended, view: ClusterView, named: dict[Entry, Index]
+) -> Iterator[str]:
+    """Whether a leader's new entry is for a request that the reader knows, or must wait."""
+    request = entry.client_id, entry.sequence_num
+    recent_entries = islice(reversed(named), MAX_SEARCHED_ENTRIES)
+    earlier = [named[it] for it in recent_entries if (it.client_id, it.sequence_num) == request]
+    if earlier and entry.sequence_num > 0:
+        yield f"It is the same request as entry {earlier[0]} was."
+    named[entry] = event.first_index
+    if any(_lack_of_majority(view, view.servers[event.server], "")):
+        yield "It lacks a majority that can confirm the entry."
+
+
+def _slow_confirmations(commit: Committed, context: EventContext) -> Iterator[str]:
+    """Who has confirmed an entry and when, if a link or a disk is slower than the others."""
+    view = context.before
+    delays = {link.delay_ms for link in view.links.values()} - {view.config.healthy_link.delay_ms}
+    disks = (server.disk for server in view.servers.values() if server.disk)
+    has_slow_disk = any(disk.sync_ms > view.config.sync_ms for disk in disks)
+    if not commit.confirmations or not (delays or has_slow_disk):
+        return
+    leader = commit.step.server
+    index = commit.indexes[-1]
+    first = max(context.position - MAX_SEARCHED_EVENTS, 0)
+    for event in reversed(context.moment.trace[first : context.position]):
+        if not isinstance(event, events.EntriesAppended):
+            continue
+        if event.server == leader and event.first_index <= index:
+            voters = join_with_and(commit.confirmations.counted_voters)
+            took_ms = context.moment.trace[context.position].at_ms - event.at_ms
+            yield f"With the copies on {voters}, that has taken {took_ms:,.0f} ms."
+            return
 
 
 def _committed_entries(
-    event: events.Committed, context: EventContext, named: set[Entry]
+    event: events.Committed, context: EventContext, named: dict[Entry, Index]
 ) -> Iterator[str]:
     commit = commit_at(context.moment.trace, context.position)
     indexes = newly_committed(commit, context) if commit else range(0)
-    if not indexes:
+    if not commit or not indexes:
         return
     leader = context.server(event.server)
     log = leader.log
@@ -135,6 +183,7 @@ def _committed_entries(
         yield f"Counting copies can't commit {subject}, from before term {leader.current_term}."
     if context.moment.only_logs:
         return
+    yield from _slow_confirmations(commit, context)
     for index in indexes:
         if first_index := _first_index_of_request(log, index):
             yield f"Entry {index} repeats entry {first_index}, {entry_phrase(log[index])}."
@@ -145,7 +194,7 @@ def _committed_entries(
     yield from _commands(log, indexes, "is", named)
 
 
-def _commands(log: LogView, indexes: range, verb: str, named: set[Entry]) -> Iterator[str]:
+def _commands(log: LogView, indexes: range, verb: str, named: dict[Entry, Index]) -> Iterator[str]:
     """What the last few entries of clients hold."""
     entries = {index: log[index] for index in indexes if log[index].client_id}
     for index, entry in list(entries.items())[-MAX_NAMED_ENTRIES:]:

@@ -131,7 +131,7 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
     step = context.step
     predicate = f"becomes a candidate in term {event.term}. §5.2"
     if step.delivery and isinstance(step.message, TimeoutNow):
-        text = f"{step.delivery.source} transfers its leadership: {name} {predicate}"
+        text = f"{step.delivery.source}'s TimeoutNow reaches {name}: it {predicate}"
     elif step.delivery and isinstance(step.message, PreVoteReply):
         arrival = _arrival_text(step.delivery.source, context.server(name), is_pre_vote=True)
         text = f"{arrival}. {name} {predicate}"
@@ -291,7 +291,7 @@ def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narra
 
 def transfer_started(event: events.TransferStarted, context: EventContext) -> Narration:
     text = (
-        f"{event.server} transfers its leadership to {event.target}, "
+        f"{event.server} begins to transfer its leadership to {event.target}, "
         "and accepts no commands meanwhile. Thesis 3.10"
     )
     return Narration(text, (event.server, event.target))

@@ -16,12 +16,12 @@ class _Operation(Struct):
 
     Attributes:
         start: The position of the event to tell before its answer: its call, or a server's read.
-        committed_before: The highest commit index when it was called.
+        last_write: The index of the last write of its key that was committed before its call.
     """
 
     start: int
     episode: int
-    committed_before: Index
+    last_write: Index
     mode: ReadMode | None = None
     awaits_reply: bool = False
 
@@ -51,7 +51,9 @@ class ClientOffers:
                 commit = self._logs.commits.get((event.target, number))
                 offers.add(Rank.POINT, "lost answer", commit, position)
             case ev.Invoked():
-                operation = _Operation(position, offers.episode, self._logs.highest_commit)
+                keys = getattr(event.command, "key", None), None
+                index = max(self._logs.last_writes.get(key, 0) for key in keys)
+                operation = _Operation(position, offers.episode, index)
                 operations[event.client, event.sequence_num] = operation
             case ev.ReadServed():
                 if operation := operations.get((event.client, event.sequence_num)):
@@ -70,7 +72,7 @@ class ClientOffers:
         elif not isinstance(end.command, Get):
             rank = Rank.ROUTINE if end.value is None else Rank.DETAIL
             offers.add(rank, "answer", position, replaces=True)
-        elif operation.mode and 0 < end.index < operation.committed_before:
+        elif operation.mode and 0 < end.index < operation.last_write:
             offers.add(Rank.POINT, "outdated read", operation.start, position)
         else:
             offers.add(Rank.CONTEXT, ("read", operation.mode), operation.start, position)

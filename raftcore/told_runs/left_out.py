@@ -17,13 +17,30 @@ MAX_NAMED_WRITES = 2
 
 
 def left_out_text(
-    trace: Trace, gap: range, writes: Sequence[tuple[int, Command]], purpose: Purpose
+    trace: Trace,
+    gap: range,
+    untold: Sequence[int],
+    writes: Sequence[tuple[int, Command]],
+    purpose: Purpose,
 ) -> str:
-    """A sentence on the events at these positions; "" if none of them is worth counting."""
+    """A sentence on what is left out before a moment; "" if nothing is worth counting.
+
+    Args:
+        gap: The positions since the previous moment.
+        untold: The positions of the moment itself that have no sentence of their own.
+    """
     if purpose is Purpose.STORY:
-        first, end = (bisect_left(writes, at, key=_position) for at in (gap.start, gap.stop))
-        clauses = [*_write_clauses([command for _, command in writes[first:end]])]
-        clauses += _count_clauses(trace[gap.start : gap.stop])
+        ends = gap.start, max(untold, default=gap.stop - 1) + 1
+        first, end = (bisect_left(writes, position, key=_position) for position in ends)
+        commands = [command for at, command in writes[first:end] if at in gap or at in untold]
+        # The moment's elections and actions are in the sentences of others, if they have none.
+        results = [
+            trace[at] for at in untold if isinstance(trace[at], ev.Completed | ev.SnapshotTaken)
+        ]
+        clauses = [
+            *_write_clauses(commands),
+            *_count_clauses([*trace[gap.start : gap.stop], *results]),
+        ]
     else:
         clauses = [*_append_clauses(trace, gap)]
     return f"In between, {join_with_and(clauses)}." if clauses else ""
@@ -47,18 +64,21 @@ def _write_clauses(commands: Sequence[Command]) -> Iterator[str]:
 
 def _count_clauses(events: Sequence[ev.Event]) -> Iterator[str]:
     counts = Counter(map(type, events))
-    reads = elections = disturbances = 0
+    reads = failures = elections = disturbances = 0
     for event in events:
         if type(event) is ev.Completed:
             reads += bool(event.ok) and isinstance(event.command, Get)
+            failures += event.ok is None
         elif type(event) is ev.RoleChanged:
             elections += event.role is Role.CANDIDATE
         elif type(event) is ev.Acted and isinstance(event.action, MessageAction):
             disturbances += not isinstance(event.action, ReleaseMessage)
     if reads:
         yield _passive(reads, "read", "answered")
-    # A win needs no more than two of these, so only a longer series says something.
-    if elections > 2:
+    if failures:
+        yield _passive(failures, "command", "given up")
+    # A win needs one election and a round or two of pre-votes, so only more say something.
+    if elections > 1:
         yield _passive(elections, "election", "started")
     if counts[ev.PreVoteStarted] > 2:
         yield _passive(counts[ev.PreVoteStarted], "", "started", "rounds of pre-votes")

@@ -32,7 +32,7 @@ class LogOffers:
     """Follows the logs by their events, since a view for each commit would be slow.
 
     Attributes:
-        highest_commit: The highest index that a server has committed so far.
+        last_writes: For each key, the index of its last committed write; None for custom commands.
         writes: Each write, after the position at which it is first committed.
         proposed: The requests that a leader has appended.
         commits: For each write's request, the position at which it is first committed.
@@ -42,11 +42,12 @@ class LogOffers:
     def __init__(
         self, trace: Trace, offers: Offers, purpose: Purpose, leaders: Mapping[ServerId, Term]
     ) -> None:
-        self.highest_commit: Index = 0
+        self.last_writes: dict[str | None, Index] = {}
         self.writes: list[tuple[int, Command]] = []
         self.retries: dict[Request, int] = {}
         self.proposed: set[Request] = set()
         self.commits: dict[Request, int] = {}
+        self._highest_commit: Index = 0
         self._trace = trace
         self._offers = offers
         self._follows_logs = purpose is not Purpose.STORY
@@ -64,7 +65,7 @@ class LogOffers:
             case ev.EntriesAppended(entries=[*_, last]):
                 self._write(event.server, event.first_index - 1, event.entries)
                 self._absorb_append(event, last, position)
-            case ev.Committed() if event.index > self.highest_commit:
+            case ev.Committed() if event.index > self._highest_commit:
                 self._absorb_commit(event, position)
             case ev.ProgressChanged():
                 self._absorb_progress(event, position)
@@ -100,7 +101,11 @@ class LogOffers:
         offers = self._offers
         index = event.first_index + len(event.entries) - 1
         if event.server in self._leaders:
-            self.proposed.add((last.client_id, last.sequence_num))
+            request = last.client_id, last.sequence_num
+            if last.sequence_num > 0 and request in self.proposed and request not in self.commits:
+                retry = self.retries.get(request)
+                offers.add(Rank.POINT, "second append", retry, position, member=last.term)
+            self.proposed.add(request)
             if self._follows_logs:  # The first and the last one of a series are told.
                 offers.add(Rank.TURNING_POINT, "first append", position, member=last.term)
                 offers.add(Rank.TURNING_POINT, "append", position, member=last.term, replaces=True)
@@ -111,15 +116,16 @@ class LogOffers:
             term = max(self._leaders.values(), default=0)
             self._last_copies[offers.episode, term, event.server] = position, index
         elif event.at_ms - event.entries[0].at_ms > LATE_MS or not event.entries[0].at_ms:
-            offers.add(Rank.CONTEXT, "late copy", position, replaces=True)
+            deletion = position - 1 if type(self._trace[position - 1]) is ev.LogTruncated else None
+            offers.add(Rank.CONTEXT, "late copy", deletion, position, replaces=True)
         elif proposal := self._proposals.get((index, last.term)):
             proposal.copy = position
 
     def _absorb_commit(self, event: ev.Committed, position: int) -> None:
         offers = self._offers
-        first_index = self.highest_commit + 1
-        entries = self._logs[event.server][self.highest_commit : event.index]
-        self.highest_commit = event.index
+        first_index = self._highest_commit + 1
+        entries = self._logs[event.server][self._highest_commit : event.index]
+        self._highest_commit = event.index
         term = self._leaders.get(event.server, 0)
         self._first_commits.setdefault(term, (position, offers.episode))
         if self._follows_logs:
@@ -135,6 +141,7 @@ class LogOffers:
                     offers.add(Rank.POINT, "late commit", proposal.position, position)
             command = entry.command
             if isinstance(command, Command) and not isinstance(command, Get | OpenSession):
+                self.last_writes[getattr(command, "key", None)] = index
                 self._absorb_write((entry.client_id, entry.sequence_num), command, term, position)
 
     def _absorb_write(self, request: Request, command: Command, term: Term, position: int) -> None:
@@ -149,7 +156,7 @@ class LogOffers:
     def _absorb_progress(self, event: ev.ProgressChanged, position: int) -> None:
         log = self._logs[event.server]
         index = event.match_index
-        entry = log[index - 1] if self.highest_commit < index <= len(log) else None
+        entry = log[index - 1] if self._highest_commit < index <= len(log) else None
         if event.state is FollowerState.SNAPSHOT:
             self._switches.setdefault(event.follower, position)
         elif entry and entry.term < self._leaders.get(event.server, 0):  # as in Figure 8

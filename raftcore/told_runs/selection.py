@@ -133,7 +133,8 @@ class _RoleOffers:
         self._pre_votes: dict[ServerId, _Candidacy] = {}
         self._campaign_starts: dict[ServerId, int] = {}
         self._refusals: dict[int | None, int] = {}
-        self._has_lost_timeout_now = False
+        self._timeout_now: int | None = None
+        self._lost_timeout_now: tuple[int | None, ...] = ()
 
     def absorb(self, event: ev.Event, position: int) -> None:
         offers = self._offers
@@ -141,10 +142,16 @@ class _RoleOffers:
             case ev.MessageDelivered(message=RequestVoteReply(term=term)):
                 self._last_vote_replies[term] = position
             case ev.MessageDropped(message=TimeoutNow()):
-                self._has_lost_timeout_now = True
-            case ev.MessageSent(message=TimeoutNow()) if self._has_lost_timeout_now:
-                self._has_lost_timeout_now = False
-                offers.add(Rank.POINT, "TimeoutNow", position)
+                # The sentence about its sending has any other cause.
+                loss = position if event.reason is Reason.LOST else None
+                self._lost_timeout_now = self._timeout_now, loss
+            case ev.MessageSent(message=TimeoutNow()):
+                if self._lost_timeout_now:
+                    offers.add(Rank.POINT, "TimeoutNow", *self._lost_timeout_now, position)
+                self._timeout_now = position
+                self._lost_timeout_now = ()
+            case ev.TransferStarted():
+                self._lost_timeout_now = ()
             case ev.Acted():
                 self._absorb_action(event.action, position)
             case ev.RoleChanged():
@@ -187,8 +194,11 @@ class _RoleOffers:
             if isinstance(self._trace[place], ev.Acted):
                 break
             if isinstance(self._trace[place], kinds):
-                if not isinstance(self._trace[place], ev.RoleChanged):  # Its outcome ranks it.
-                    offers.require(place)
+                # Staged runs force each election, and then the wins tell enough.
+                is_candidacy = isinstance(self._trace[place], ev.RoleChanged)
+                offers.add(
+                    Rank.POINT if is_candidacy else Rank.TURNING_POINT, kinds, place, member=place
+                )
                 return
         offers.require(position)
 
@@ -231,6 +241,9 @@ class _RoleOffers:
                 rank = Rank.DETAIL if first.is_first_election and self._winners else Rank.POINT
                 positions = self._with_refusal(first)
                 self._offers.add(rank, "lost election", *positions, episode=first.episode)
+                self._offers.add(
+                    Rank.DETAIL, "last loss", first.position, episode=first.episode, replaces=True
+                )
 
     def _with_refusal(self, candidacy: _Candidacy) -> tuple[int | None, ...]:
         return candidacy.position, self._refusals.get(candidacy.position)

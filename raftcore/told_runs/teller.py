@@ -6,8 +6,8 @@ from typing import Literal, NamedTuple
 from weakref import WeakKeyDictionary
 
 from raftcore.checks.violation import Violation
+from raftcore.facts.logs import holders
 from raftcore.narration import narrate_events
-from raftcore.narration.background import holders_text
 from raftcore.narration.moment import split_citation
 from raftcore.told_runs.layout import NOTE_MARK, describe_logs, fill, logs_line
 from raftcore.told_runs.left_out import left_out_text
@@ -70,12 +70,15 @@ def tell(
         passages.append(_ending(trace, end))
     told = [*_beginning(trace)]
     told_end = 0
+    told_positions = set(selection.positions)
     for at_ms, moment in groupby(passages, key=lambda passage: passage.at_ms):
         gap = range(told_end, trace.position_before(at_ms))
-        if told_end and (text := left_out_text(trace, gap, selection.writes, purpose)):
+        end_of_moment = trace.position_at(at_ms)
+        untold = [place for place in range(gap.stop, end_of_moment) if place not in told_positions]
+        if told_end and (text := left_out_text(trace, gap, untold, selection.writes, purpose)):
             told.append(Passage(at_ms, gap.stop, text, "count"))
         told += moment
-        told_end = trace.position_at(at_ms)
+        told_end = end_of_moment
     return told
 
 
@@ -93,7 +96,8 @@ def _ending(trace: Trace, end: int) -> Passage:
     clauses = [f"{leader.id} leads term {leader.current_term}" for leader in view.leaders]
     text = f"In the end, {join_with_and(clauses or ['no server leads'])}."
     if (leader := view.latest_leader) and view.reports_logs and leader.log.last_index:
-        places = holders_text(view, leader.log, leader.log.last_index)
+        copies = holders(view, leader.log, leader.log.last_index)
+        places = "all servers" if len(copies) == len(view.servers) > 1 else join_with_and(copies)
         text += f" {leader.id}'s last entry, {leader.log.last_index}, is on {places}."
     names = tuple(leader.id for leader in view.leaders)
     return Passage(trace[end - 1].at_ms, end, text, "event", names)

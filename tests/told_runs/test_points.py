@@ -84,6 +84,102 @@ def test_a_retry_without_a_session_overwrites_a_later_write():
     assert "what others have missed" not in told(cluster)
 
 
+def test_a_deleted_write_comes_back_as_a_retry():
+    cluster = Cluster(seed=5)
+    cluster.client("C1").set("x", 1)
+    old_leader, (follower, *others) = cluster.leader, cluster.followers
+    cluster.partition({old_leader, follower, "C1"}, {*others, "C2"})
+    cluster.submit("SET x lost", client="C1")
+    cluster.run_for(600)
+    cluster.client("C2").set("x", "won")
+    cluster.heal()
+    cluster.run_for(1_500)
+    assert told(cluster) == Mentions(
+        "as entry 4. It lacks a majority … deletes entries 4–5 … as entry 7. It is the same request"
+    )
+
+
+def test_a_commit_over_slow_links_names_who_confirms_and_how_long_that_takes():
+    cluster = Cluster(3, seed=1, delay_ms=10, sync_ms=0)
+    cluster.client().set("x", 1)
+    for name, delay_ms in zip(cluster.followers, (90, 60), strict=True):
+        cluster.set_link(name, cluster.leader, delay_ms=delay_ms)
+    cluster.run_for(200)
+    cluster.client().set("x", 2)
+    voters = " and ".join(sorted([cluster.leader, cluster.followers[1]]))
+    assert told(cluster) == Mentions(f"a delay of 60 ms … copies on {voters}, that has taken 70 ms")
+
+
+def led_by_s1(size=3, **settings) -> Cluster:
+    cluster = Cluster(size, seed=1, **settings)
+    cluster.time_out("S1")
+    cluster.client("C1").set("x", 1)
+    return cluster
+
+
+@pytest.mark.parametrize("is_outgoing", [False, True])
+def test_a_link_that_is_cut_one_way_stops_answers_but_only_its_own_messages(is_outgoing):
+    cluster = led_by_s1()
+    for name in "S2", "S3":
+        cluster.set_link(*(("S1", name) if is_outgoing else (name, "S1")), up=False)
+    cluster.run_for(1)
+    cluster.transfer_leadership("S2")
+    cluster.run_for(100)
+    assert "No other voter can answer the leader S1" in told(cluster)
+    assert ("TimeoutNow, but the link to S2 is cut" in told(cluster)) == is_outgoing
+
+
+def test_commands_that_are_given_up_are_counted_as_such():
+    cluster = led_by_s1(client_limit_ms=500)
+    cluster.crash("S2", "S3")
+    for _ in range(3):
+        cluster.submit("GET x", client="C1")
+    cluster.run_for(2_000)
+    assert told(cluster) == Mentions("C1 gives up … 2 commands are given up")
+    assert "answered" not in told(cluster)
+
+
+def test_a_retry_overwrites_no_write_of_another_key():
+    cluster = led_by_s1(client_sessions=False)
+    cluster.set_link("S1", "C1", up=False)
+    cluster.submit("SET x 2", client="C1")
+    cluster.run_for(80)
+    cluster.client("C2").set("y", 5)
+    cluster.heal()
+    cluster.run_for(900)
+    assert "It is carried out again." in told(cluster)
+
+
+def test_among_many_reads_a_stale_one_is_told():
+    cluster = led_by_s1()
+    cluster.run_for(100)
+    for _ in range(8):
+        cluster.isolate("S3")
+        cluster.client("C1").get("x")
+        cluster.submit("GET x STALE", through="S3").result()
+        cluster.heal()
+        cluster.run_for(60)
+    cluster.isolate("S3")
+    cluster.client("C1").set("x", 2)
+    cluster.submit("GET x STALE", through="S3").result()
+    assert told(cluster) == Mentions("x is 1. That is stale")
+
+
+def test_each_forced_timeout_of_a_race_is_told_and_a_fault_that_returns_is_told_last():
+    cluster = led_by_s1(size=5)
+    cluster.start_workload(clients=2)
+    cluster.run_for(200)
+    cluster.time_out("S2")
+    cluster.time_out("S3")
+    cluster.run_for(600)
+    cluster.isolate("S4")
+    cluster.heal()
+    cluster.isolate("S4")
+    assert told(cluster) == Mentions(
+        "S2's election timer … forced … S3's election timer … cut off … work again … S4 is cut off"
+    )
+
+
 def promotion_and_crash() -> Cluster:
     cluster = Cluster(size=3, seed=11, config=PRODUCTION)
     for value in range(3):

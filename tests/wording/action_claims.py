@@ -29,6 +29,7 @@ ACTIONS = {
     r"<S> is asked to take a snapshot": "TakeSnapshot",
     r"<S> (?:restarts with a wiped disk|is restarted)": "Restart",
     r"The process of <S>[^.]* crashes": "Crash",
+    r"That timeout is forced": "TimeOut",
     r"Election timers are set": "SetTimers",
     r"From now on: ": "SetConfig",
     r"The leader is asked to change the voters": "ChangeMembership",
@@ -98,6 +99,18 @@ def lacks_a_majority(scene: Scene, said: set[str] | None, name: str, _: str | No
             scene.subject = name
             return
     need(False, f"these can: {listed(found[-1])}")
+
+
+@claim("It lacks a majority that can confirm the entry")
+def cannot_get_confirmations(scene: Scene) -> None:
+    need(not scene.me.is_majority(scene.reached_by(scene.subject)), "it reaches a majority")
+
+
+@claim("<S> has appended this (joint )?configuration as entry <N>, and uses it at once")
+def appends_a_configuration(scene: Scene, name: str, joint: str | None, index: int) -> None:
+    appends = [it for _, it in scene.events(ev.EntriesAppended, name) if it.first_index == index]
+    need(appends, "it appends no such entry")
+    need(bool(appends[0].entries[0].command.next_voters) == bool(joint), "it is another kind")
 
 
 @claim("Without a majority, its term stays at <N>")
@@ -207,7 +220,7 @@ def became_a_follower(scene: Scene, name: str, term: int) -> None:
     scene.in_role(name, "follower", term)
 
 
-@claim("<S> transfers its leadership to <S>")
+@claim("<S> begins to transfer its leadership to <S>")
 def starts_a_transfer(scene: Scene, name: str, target: str) -> None:
     need(any(it.target == target for _, it in scene.events(ev.TransferStarted, name)), "it doesn't")
 

@@ -166,8 +166,30 @@ def wins_by_its_last_term(scene: Scene, name: str, voter: str) -> None:
     need(any(own.log_end[0] > other.log_end[0] for own, other in pairs), "it is not")
 
 
-@claim(r"Entry <N> is now on (?:all servers|<TO>)")
-def have_an_entry(scene: Scene, index: int, said: set[str] | None) -> None:
+@claim(r"It is the same request as entry <N> was")
+def appends_a_known_request(scene: Scene, index: int) -> None:
+    entry = scene.events(ev.EntriesAppended, scene.subject)[-1][1].entries[0]
+    earlier = [
+        (event.entries[0].client_id, event.entries[0].sequence_num)
+        for name in scene.servers
+        for at, event in scene.account.events(ev.EntriesAppended, name)
+        if at <= scene.end and event.first_index == index and event.entries
+    ]
+    need((entry.client_id, entry.sequence_num) in earlier, f"that had {earlier}")
+
+
+@claim(r"With the copies on <TO>, that has taken <N> ms")
+def commits_slowly(scene: Scene, voters: set[str], took_ms: int) -> None:
+    leader = scene.in_role(scene.subject, "leader")
+    confirmed = scene.account.confirmations(leader, scene.index, scene.end).delivered
+    need(voters <= confirmed | {leader.name}, f"these have confirmed it: {confirmed}")
+    appends = scene.account.events(ev.EntriesAppended, leader.name)
+    starts = [it.at_ms for at, it in appends if at <= scene.end and it.first_index <= scene.index]
+    need(abs(scene.account.times[scene.end] - starts[-1] - took_ms) <= 0.5, f"it began {starts}")
+
+
+@claim(r"(?:All servers|<SS>) <has> the same entry <N>")
+def have_an_entry(scene: Scene, said: set[str] | None, index: int) -> None:
     states = [state for state in scene.states(scene.subject) if state.entry(index)]
     need(states, "it has no such entry")
     for name in said or scene.account.servers[scene.begin] or scene.servers:
@@ -178,4 +200,5 @@ def have_an_entry(scene: Scene, index: int, said: set[str] | None) -> None:
 def appends_a_command(scene: Scene, name: str, client: str | None, text: str, index: int) -> None:
     appends = [it for _, it in scene.events(ev.EntriesAppended, name) if it.first_index == index]
     need(appends, "it appends no such entry")
+    scene.about(name)
     _need_content(appends[0].entries[0], None, client, text)

@@ -72,11 +72,13 @@ class Findings:
 
     def _judge_story(self, passages: list[Said], account: Account, run: str) -> None:
         previous_end = 0
+        told = {text.position for text in passages if not text.text.startswith(("In ", "Now "))}
         for (begin, end), texts in groupby(passages, lambda text: account.moment(text.position)):
             for text in texts:
                 # A later action at the same time has its own sentence, and may undo this one.
                 actions = (at - 1 for at, _ in account.events(Acted) if text.position < at <= end)
-                gap = story_claims.Gap(account, begin, next(actions, end), previous_end)
+                span = range(begin, next(actions, end))
+                gap = story_claims.Gap(account, span, previous_end, told)
                 self._judge(story_claims.claim, gap, text, run)
             previous_end = end
 

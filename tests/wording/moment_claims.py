@@ -161,12 +161,12 @@ def becomes_leader(scene: Scene, name: str, term: int) -> None:
     scene.in_role(name, "leader", term)
 
 
-@claim("<S>(?:'s election timer runs out: it)? bec[oa]mes? a candidate in term <N>")
+@claim("<S>(?:'s election timer runs out: it|: it)? bec[oa]mes? a candidate in term <N>")
 def becomes_a_candidate(scene: Scene, name: str, term: int) -> None:
     need(scene.in_role(name, "candidate", term).since > scene.begin, "it was one before")
 
 
-@claim("<S> transfers its leadership: <S> becomes")
+@claim("<S>'s TimeoutNow reaches <S>: it becomes")
 def is_told_to_campaign(scene: Scene, leader: str, name: str) -> None:
     _messages(scene, leader, name, TimeoutNow)
 

@@ -15,11 +15,21 @@ claim = Claims(moment_claims.claim)
 
 
 class Gap(Scene):
-    """The scene of a passage, which also knows the position after the previous told moment."""
+    """The scene of a passage, which knows where the previous told moment ends, and what is told."""
 
-    def __init__(self, account: Account, begin: int, end: int, previous_end: int) -> None:
-        super().__init__(account, begin, end)
+    def __init__(self, account: Account, span: range, previous_end: int, told: set[int]) -> None:
+        super().__init__(account, span.start, span.stop)
         self.previous_end = previous_end
+        self._told = told
+
+    def is_left_out(self, position: int) -> bool:
+        """Whether an event up to the end of this moment has not been told or counted yet."""
+        last = self.account.moment(self.begin + 1)[1]
+        return self.previous_end < position <= last and position not in self._told
+
+    def left_out(self, kind: type) -> list[ev.Event]:
+        events = [it for name in ("", *self.servers) for it in self.account.events(kind, name)]
+        return [it for at, it in events if self.is_left_out(at)]
 
     def between(self, kind: type) -> list[tuple[int, ev.Event]]:
         events = [it for name in ("", *self.servers) for it in self.account.events(kind, name)]
@@ -34,7 +44,7 @@ class Gap(Scene):
         highest = 0
         commands = []
         for at, commit in commits:
-            if self.previous_end < at <= self.begin:
+            if self.is_left_out(at):
                 log = account.servers[at][commit.server].log
                 commands += [entry.command for entry in log[highest : commit.index]]
             highest = max(highest, commit.index)
@@ -61,8 +71,13 @@ def names_writes(gap: Gap, *texts: str | None) -> None:
 
 @claim(r"<N> reads? <is> answered")
 def counts_reads(gap: Gap, count: int) -> None:
-    answers = [it for _, it in gap.between(ev.Completed) if it.ok]
+    answers = [it for it in gap.left_out(ev.Completed) if it.ok]
     _need_count(count, [it for it in answers if type(it.command).__name__ == "Get"])
+
+
+@claim(r"<N> commands? <is> given up")
+def counts_unknown_outcomes(gap: Gap, count: int) -> None:
+    _need_count(count, [it for it in gap.left_out(ev.Completed) if it.ok is None])
 
 
 @claim(r"<N> elections are started")
@@ -84,7 +99,7 @@ def counts_pre_votes(gap: Gap, count: int) -> None:
 
 @claim(r"<N> snapshots? <is> taken")
 def counts_snapshots(gap: Gap, count: int) -> None:
-    _need_count(count, gap.between(ev.SnapshotTaken))
+    _need_count(count, gap.left_out(ev.SnapshotTaken))
 
 
 @claim(r"<N> messages? <is> disturbed by hand")
@@ -102,7 +117,7 @@ def names_all_leaders(gap: Gap, text: str) -> None:
 @claim(r"<S>'s last entry, <N>, is on (?:all servers|<TO>)")
 def have_the_last_entry(gap: Gap, name: str, index: int, said: set[str] | None) -> None:
     need(len(gap.about(name).log) == index, "its log ends elsewhere")
-    have_an_entry(gap, index, said)
+    have_an_entry(gap, said, index)
     need((said or gap.servers.keys()) == gap.holders(gap.me, index), "others have it too")
 
 

@@ -362,7 +362,7 @@ def test_a_transfer_that_waited_for_the_disk_is_no_timeout():
     cluster.run_for(40)
     cluster.transfer_leadership("S2")
     run_until_view(cluster, lambda view: view.servers["S2"].role is Role.CANDIDATE)
-    assert latest(cluster).text == Mentions("S1 transfers … S2 … candidate … term 2")
+    assert latest(cluster).text == Mentions("S1's TimeoutNow … S2 … candidate … term 2")
 
 
 def test_a_restart_names_the_entries_that_the_disk_has_lost():

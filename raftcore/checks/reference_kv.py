@@ -149,6 +149,12 @@ class ReferenceKv:
         change_count = bisect_right(history.indexes, index)
         return history.values[change_count - 1] if change_count else None
 
+    def last_change(self, key: str, index: Index) -> Index:
+        """The last entry up to `index` that has changed the key; 0 if none has."""
+        indexes = self._histories[key].indexes if key in self._histories else []
+        change_count = bisect_right(indexes, index)
+        return indexes[change_count - 1] if change_count else 0
+
     def contents(self, index: Index) -> dict[str, str]:
         """The whole store after the entry at `index`."""
         values = {key: self.value(key, index) for key in self._histories}

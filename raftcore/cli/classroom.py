@@ -360,10 +360,13 @@ def _find_jobs(book: Gradebook, places: Places, scratch: Path) -> list[GradingJo
         book.collected[assignment.name] = collection
         book.notes.extend(f"{assignment.name}: {note}" for note in collection.notes)
         for author in dict.fromkeys(map(assignment.author, students)):
+            members = (student for student in students if assignment.author(student) == author)
+            member_ids = tuple(member.id for member in members if member.id != author)
             for task in assignment.tasks:
                 key = assignment.name, author, task
                 if author in collection.submissions:
-                    jobs.append(GradingJob(*key, collection.submissions[author].files))
+                    files = collection.submissions[author].files
+                    jobs.append(GradingJob(*key, files, member_ids=member_ids))
                 elif author in collection.undecided:
                     book.marks[key] = NotGraded("It is not clear which files should count.")
                 else:

@@ -11,7 +11,8 @@ from raftcore.errors import RuleError
 from raftcore.formats.scenario import Scenario
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import VIOLATIONS, rows_to_frame
-from raftcore.vocabulary.events import Completed, InvariantChecked
+from raftcore.vocabulary.commands import may_be_setting_up
+from raftcore.vocabulary.events import Applied, Called, Completed, InvariantChecked, Invoked
 
 
 def violations_frame(violations: Iterable[Violation]) -> pd.DataFrame:
@@ -19,10 +20,16 @@ def violations_frame(violations: Iterable[Violation]) -> pd.DataFrame:
 
 
 def require_recorded_verdicts(rows: EventRows, scenario: Scenario) -> None:
-    """Raise RuleError if a client has had an answer, but an invariant has had no verdict."""
+    """Raise RuleError if the store has been set up, but an invariant has had no verdict."""
     names = {invariant.rule for invariant in scenario.invariants}
     names -= {verdict.name for _, verdict in rows.events(InvariantChecked)}
-    if names and any(answer.ok is not None for _, answer in rows.events(Completed)):
+    if not names:
+        return
+    keys = {event.changed_key for _, event in rows.events(Applied)} - {None}
+    keys |= {key for _, call in rows.events(Called) for key, _ in call.changes}
+    end_count = len(rows.where(Completed))
+    is_busy = len(rows.where(Invoked)) > end_count
+    if keys and not (is_busy and may_be_setting_up(end_count, len(keys))):
         raise RuleError(f"the invariant {min(names)} was never checked in this run")
 
 

@@ -40,7 +40,7 @@ class Store(MutableMapping[str, Any]):
         "update",
         "values",
     )
-    __slots__ = ("_removed", "_stored", "_values", "index", "now_ms")
+    __slots__ = ("_is_listed", "_missing", "_removed", "_stored", "_values", "index", "now_ms")
 
     def __init__(self, stored: Mapping[str, str], *, index: Index = 0, now_ms: float = 0.0) -> None:
         self.index = index
@@ -49,6 +49,8 @@ class Store(MutableMapping[str, Any]):
         self._values: dict[str, Any] = {}
         """The values that were read or written. One that was read may be changed in place."""
         self._removed: set[str] = set()
+        self._missing: set[str] = set()
+        self._is_listed = False
 
     def __repr__(self) -> str:
         return repr(dict(self))
@@ -56,6 +58,7 @@ class Store(MutableMapping[str, Any]):
     def __getitem__(self, key: str) -> Any:
         if key not in self._values:
             if key not in self._stored or key in self._removed:
+                self._missing.add(key)
                 raise MissingKeyError(key)
             self._values[key] = decode_value(self._stored[key])
         return self._values[key]
@@ -75,10 +78,12 @@ class Store(MutableMapping[str, Any]):
             self._removed.add(key)
 
     def __iter__(self) -> Iterator[str]:
+        self._is_listed = True
         # A server that has restored a snapshot has the same keys in another order.
         return iter(sorted({*self._stored, *self._values} - self._removed))
 
     def __len__(self) -> int:
+        self._is_listed = True
         added_count = sum(key not in self._stored for key in self._values)
         return len(self._stored) + added_count - len(self._removed)
 
@@ -98,6 +103,10 @@ class Store(MutableMapping[str, Any]):
     def used_keys(self) -> list[str]:
         """The keys whose values were read or written, in sorted order."""
         return sorted(self._values)
+
+    def keys_read_in_vain(self) -> set[str] | None:
+        """The missing keys that were asked for; None if anything else was read."""
+        return None if self._values or self._is_listed else self._missing
 
     def changes(self) -> Changes:
         """Each changed key with its new value encoded as text, or with None if it was removed.

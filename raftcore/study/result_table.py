@@ -25,7 +25,7 @@ from raftcore._version import __version__
 from raftcore.errors import ConfigError, FileError
 from raftcore.study.parameters import Value
 from raftcore.study.part_files import concat_tables, read_parquet, read_schema, write_parquet
-from raftcore.study.source_hashes import first_change
+from raftcore.study.source_hashes import file_part, first_change
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row, nan_as_none
 
 ROWS_PER_PART = 65_536
@@ -146,14 +146,16 @@ class ResultTable:
     def _parameters(self) -> list[str]:
         return list(self._labels[0])
 
+    def point_to_repeat(self) -> dict[str, Value] | None:
+        """The cells of a stored point, if the folder has none of this campaign's; or else None."""
+        if not self._parts or self._samples():
+            return None
+        first_rows = self._parts[0].select(self._parameters).slice(0, 1).to_pylist()
+        return first_rows[0] if first_rows else None
+
     def require_same_rows(self, repeat: Callable[[Iterable[Job]], Iterable[Row]]) -> None:
         """Repeat a few stored runs. Raises FileError if one of them now goes differently."""
         samples = self._samples()
-        if not samples and any(not all(_lost(part)) for part in self._parts):
-            raise FileError(
-                f"{self._path} has only runs of other parameters, so none can be repeated to see "
-                "whether they are of this program; include one of its points, or use a new path"
-            )
         for row in repeat(samples):
             cells, digest = samples[row.job]
             difference = _difference(cells, row, self._measures or ())
@@ -293,8 +295,10 @@ class ResultTable:
         columns[_POINT] = pa.array([row.job.point for row in rows], pa.int64())
         first_rows = {row.job.point: row for row in reversed(rows) if row.failure is None}
         digests = {self._key(row.job): row.digest for row in first_rows.values()}
+        file_hashes = {path: it for row in reversed(rows) for path, it in row.file_hashes.items()}
+        files = {file_part(path): digest for path, digest in file_hashes.items()}
         metadata = {
-            SOURCES: json.dumps(self._sources),
+            SOURCES: json.dumps({**self._sources, **files}),
             RELEASE: __version__,
             DIGESTS: json.dumps(digests),
         }

@@ -6,10 +6,15 @@ implementation, which a campaign may have among its parameters.
 
 from collections.abc import Mapping, Sequence
 from enum import Enum
+from pathlib import Path
 
 from raftcore.study.fingerprint import fingerprint, used_values
 from raftcore.study.parameters import Named, Point, arguments, labels
+from raftcore.study.read_files import file_hash
 from raftcore.user_code.common.node_plugin import is_node_type
+
+FILE = "the file "
+"""How the key of a file begins that the runs have read."""
 
 
 def hash_sources(
@@ -30,8 +35,20 @@ def hash_sources(
     return hashes | _hash_named_values(parameters)
 
 
+def file_part(path: str) -> str:
+    """A file's key among the hashes. It stays the same if the whole current folder is moved."""
+    file = Path(path)
+    if file.is_relative_to(Path.cwd()):
+        file = file.relative_to(Path.cwd())
+    return f"{FILE}{file.as_posix()}"
+
+
 def first_change(stored_hashes: Mapping[str, str], hashes: Mapping[str, str]) -> str | None:
     """The name of a part that differs between a dataset and a campaign, or None."""
+    # A file that is not here may be on the machine of a worker. Then only repeated runs tell.
+    files = (name.removeprefix(FILE) for name in stored_hashes if name.startswith(FILE))
+    file_hashes = {f"{FILE}{file}": digest for file in files if (digest := file_hash(Path(file)))}
+    hashes = {**hashes, **file_hashes}
     changes = (name for name in hashes if stored_hashes.get(name, hashes[name]) != hashes[name])
     return next(changes, None)
 

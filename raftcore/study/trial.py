@@ -20,6 +20,7 @@ from raftcore._support.stopwatch import Stopwatch
 from raftcore.cluster.api.cluster import Cluster
 from raftcore.errors import ConfigError, ControlError, RaftLabError, RuleError
 from raftcore.study.parameters import Point, Value, arguments, check_value
+from raftcore.study.read_files import noting_read_files
 from raftcore.user_code.common.timeout import limited
 from raftcore.workers import unpack
 
@@ -52,6 +53,7 @@ class Row(Struct, frozen=True):
         scenario: The JSON of a scenario that reproduces the failure.
         warnings: The run's warnings, if it ran in a worker process.
         digest: A hash of the run's scenario, length and totals, which the measures may not show.
+        file_hashes: A hash of each data file that the run has read, by its absolute path.
     """
 
     job: Job
@@ -60,6 +62,7 @@ class Row(Struct, frozen=True):
     scenario: str | None = None
     warnings: tuple[RunWarning, ...] = ()
     digest: str = ""
+    file_hashes: dict[str, str] = {}
 
 
 class Trial(Struct, frozen=True):
@@ -75,6 +78,11 @@ class Trial(Struct, frozen=True):
 
         Raises ConfigError if `run` or `measure` returns the wrong kind of value.
         """
+        with noting_read_files() as file_hashes:
+            row = self._row(job)
+        return replace(row, file_hashes=file_hashes)
+
+    def _row(self, job: Job) -> Row:
         point = arguments(self.points[job.point])
         cluster: Cluster | None = None
         results: list[object] = []

@@ -247,6 +247,14 @@ class CallOutcome(Struct, frozen=True, gc=False):
     raised: bool = False
 
 
+def may_be_setting_up(answer_count: int, key_count: int) -> bool:
+    """Whether busy clients may still create the keys that an invariant waits for.
+
+    That has ended once they have had 100 more answers than the store has keys.
+    """
+    return answer_count < key_count + 100
+
+
 class InvariantVerdict(Struct, frozen=True, gc=False):
     """Whether a user's invariant holds. The event `InvariantChecked` describes the fields."""
 

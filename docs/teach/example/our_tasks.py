@@ -31,7 +31,7 @@ def some_crashed(seed: int) -> Cluster:
 def copies(run: Cluster) -> Answer:
     """Only a majority gets a command, or all servers do."""
     length = leader_of(run).log.last_index
-    run.submit("SET x 1")
+    run.client().set("x", 1)  # waits, also if the client tries crashed servers first
     run.run_for(500)
     right = sum(server.last_index > length for server in run.servers.values())
     wrong = {

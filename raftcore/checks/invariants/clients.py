@@ -19,6 +19,7 @@ from raftcore.statemachine.sentence_text import (
     contrast_entries,
     contrast_keys,
     describe_entry,
+    describe_value,
 )
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
@@ -235,9 +236,15 @@ class ClientIntegrity(Invariant):
         allows_stale = is_read(read, ReadMode.STALE, state.config.reads)
         if allows_stale or state.leases.is_exempt(read, request.at_ms):
             return None
+        missed_index = request.answered_index
+        if (change_index := state.reference_kv.last_change(read.key, missed_index)) > index:
+            missed_index = change_index
+        missed = state.committed_entry(missed_index)
+        owner = f"{missed.client_id}'s " if missed.client_id else ""
         problem = (
-            f"read an outdated store: it reflects the log up to index {index}, but a client had "
-            f"seen index {request.answered_index} before the read was sent"
+            f"returned {describe_value(event.value)} from an outdated store, and missed "
+            f"{owner}{describe_entry(missed)} at index {missed_index}; a client had seen index "
+            f"{request.answered_index} before the read was sent"
         )
         return self._wrong_answer(position, event, problem, request.answered_at)
 
@@ -254,7 +261,7 @@ class ClientIntegrity(Invariant):
         Its evidence is the request and the events at `earlier_positions`. Give `cited_index` if
         `problem` mentions a committed entry.
         """
-        sentence = f"{event.client}'s command {event.sequence_num} {problem}"
+        sentence = f"{event.client}'s {describe_entry(Entry(0, event.command))} {problem}"
         state = self.state
         evidence = list(earlier_positions)
         if request := state.request(event.client, event.sequence_num):

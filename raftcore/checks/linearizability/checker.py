@@ -25,7 +25,7 @@ from raftcore.checks.linearizability.log_order import legal_prefix
 from raftcore.checks.linearizability.search import Search
 from raftcore.errors import ConfigError, UnknownOutcomeError
 from raftcore.statemachine.display_text import key_text
-from raftcore.vocabulary.commands import Call, StoreCommand, class_names
+from raftcore.vocabulary.commands import Call, Get, StoreCommand, class_names
 
 BUDGET = 2_000_000
 """The default limit on steps; a step tries one operation."""
@@ -87,6 +87,17 @@ class LinearizabilityResult(Struct, frozen=True):
             raise UnknownOutcomeError(f"the result is neither true nor false: {self.sentence}")
         return self.verdict is Verdict.LINEARIZABLE
 
+    def _last_write_text(self, operation: Operation) -> str:
+        writes = [
+            write
+            for write in self.longest_prefix
+            if write.ok and write.ended < operation.began and not isinstance(write.command, Get)
+        ]
+        if not writes:
+            return ""
+        last_write = max(writes, key=lambda write: write.ended)
+        return f"; the last write that was answered before its call is {last_write}"
+
     @property
     def sentence(self) -> str:
         """The verdict in words, without a final period."""
@@ -96,7 +107,7 @@ class LinearizabilityResult(Struct, frozen=True):
             return (
                 f"{self.cannot_follow}{remark} contradicts earlier answers: "
                 f"no order of the operations on {key}, each at a moment between its call "
-                "and its answer, explains them all"
+                f"and its answer, explains them all{self._last_write_text(self.cannot_follow)}"
             )
         if self.out_of_memory:
             megabytes = MEMORY_BYTES // 1024**2

@@ -7,21 +7,19 @@ source, a server stays at one moment.
 """
 
 from collections.abc import ItemsView, Iterator, Mapping, ValuesView
-from functools import lru_cache
 from typing import TYPE_CHECKING, Any, Protocol
 
 from raftcore._support.natural_order import sorted_naturally
 from raftcore._support.reprs import short_repr, summary
 from raftcore._support.small_tables import html_table, text_table
 from raftcore.arguments.public import public_class
-from raftcore.arguments.read_only import ReadOnly, ReadOnlyDict, read_only
+from raftcore.arguments.read_only import ReadOnly, ReadOnlyDict
 from raftcore.arguments.server_names import Named
 from raftcore.cluster.api.server_log import ServerLog
 from raftcore.consensus.state import NodeState
 from raftcore.errors import ServerNotFound
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, ServerId, Term
-from raftcore.vocabulary.values import decode_value
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -34,10 +32,6 @@ come from typeshed.
 """
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
-
-# The condition of `run_until` decodes the same values after every event. Sharing them is safe,
-# because users get only the copies that `read_only` makes.
-_decode_cached = lru_cache(maxsize=256)(decode_value)
 
 
 class ViewSource(Protocol):
@@ -222,8 +216,7 @@ class ServerState(ReadOnly, Named):
     @property
     def kv_store(self) -> dict[str, Any]:
         """Its store at this moment, read-only and sorted by key. It is empty while it is down."""
-        texts = sorted(self._server.encoded_store.items())
-        return ReadOnlyDict({key: read_only(_decode_cached(text)) for key, text in texts})
+        return self._server.kv_store
 
 
 # `__eq__` compares the stores separately, in their encoded form, which avoids copying them.

@@ -100,8 +100,11 @@ class StateProperties(ClusterHandle):
     def _require_verdicts(self) -> None:
         simulation = self._simulation
         with simulation.lock:
-            if simulation.world.invariants and not simulation.is_advancing:
-                simulation.world.invariants.require_checked(self.totals.answered > 0)
+            world = simulation.world
+            if world.invariants and not simulation.is_advancing:
+                has_program = any(program.ended_ms is None for program in world.programs)
+                is_busy = bool((has_program and world.stop_workload) or simulation.view.pending)
+                world.invariants.require_checked(self.totals.answered, are_clients_busy=is_busy)
 
     @property
     def rule_difference(self) -> Violation | None:

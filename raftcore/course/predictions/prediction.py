@@ -1,5 +1,7 @@
 """A question that was asked about one moment of a run."""
 
+from collections.abc import Callable
+
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
@@ -64,7 +66,7 @@ class Prediction:
 
     def __init__(
         self,
-        text: str,
+        text: str | Callable[[Cluster], Answer],
         cluster: Cluster | None = None,
         seed: int | None = None,
         student: str | None = None,
@@ -81,7 +83,7 @@ class Prediction:
         self.question = find_question(text)
         self.student = ""
         if student is not None:
-            seed = student_seed(student, text)
+            seed = student_seed(student, self.question.text)
             self.student = str(student)
         self.seed = None
         if cluster is None:

@@ -74,8 +74,13 @@ def question(
 
 
 def find_question(text: object) -> Question:
-    """The question with this text. Raises ConfigError, which names the most similar one."""
+    """The question with this text or function. Raises ConfigError, with the most similar one."""
     advice = "raftcore.course.QUESTIONS has all of them"
+    if callable(text):
+        for candidate in QUESTIONS.values():
+            if candidate.answer is text:
+                return candidate
+        advice = "decorate your function with @question(…), and pass its latest version"
     if isinstance(text, str):
         if text in QUESTIONS:
             return QUESTIONS[text]

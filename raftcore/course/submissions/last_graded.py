@@ -1,12 +1,12 @@
-"""Remembers what a notebook last graded, so that `hand_in` notices code that was not saved."""
+"""Remembers what a notebook last graded, so that `hand_in` can pack code that was not saved."""
 
 import ast
 from contextlib import suppress
-from hashlib import sha256
 from pathlib import Path
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.submissions.definitions import Definition
@@ -14,16 +14,22 @@ from raftcore.errors import UNREADABLE
 
 
 class LastGraded(Struct, frozen=True):
-    """The points that the student saw, and the `code_digest` of what earned them."""
+    """The points that the student saw, and the `whole_code` that earned them.
+
+    `last_graded` fills in the `folder` in which it has found the file.
+    """
 
     points: int
-    digest: str
+    code: str
+    folder: str = ""
 
 
-def code_digest(definition: Definition) -> str:
-    """A hash of the function and all that it needs, wherever that stands in the cells."""
-    texts = {ast.unparse(statement.node) for statement in definition.needed_statements}
-    return sha256(repr(sorted(texts)).encode()).hexdigest()
+def whole_code(definition: Definition, exercise: Exercise) -> str:
+    """The function and all that it needs, as one cell in which the grader finds it."""
+    texts = [ast.unparse(statement.node) for statement in definition.needed_statements]
+    if definition.name != exercise.rule:
+        texts.append(f"grade({exercise.rule}={definition.name})")
+    return "\n\n".join(texts)
 
 
 def remember(exercise: Exercise, graded: LastGraded) -> None:
@@ -38,7 +44,8 @@ def last_graded(exercise: Exercise, folders: set[Path]) -> LastGraded | None:
     newest = max(files, key=lambda file: file.stat().st_mtime, default=None)
     if newest:
         with suppress(*UNREADABLE):  # the kernel was killed while it wrote the file
-            return msgspec.json.decode(newest.read_bytes(), type=LastGraded)
+            graded = msgspec.json.decode(newest.read_bytes(), type=LastGraded)
+            return replace(graded, folder=str(newest.parent))
     return None
 
 

@@ -11,7 +11,7 @@ from raftcore.arguments.public import public_function
 from raftcore.course import grading
 from raftcore.course.grading.grade import find_exercise, no_points
 from raftcore.course.submissions.definitions import NotFound, check_imports, find_definition
-from raftcore.course.submissions.last_graded import LastGraded, code_digest, remember
+from raftcore.course.submissions.last_graded import LastGraded, remember, whole_code
 from raftcore.course.submissions.source_text import SourceCell, parsed, read_submission
 
 
@@ -32,14 +32,14 @@ def grade(**solution: Callable[..., Any]) -> grading.Report:
     report = grading.grade(**solution)
     if not _is_graded_in_cell(exercise):
         return report
-    digest = ""
+    code = ""
     try:
         if report.points:  # otherwise the report has the more useful advice
             # Compiling the cells again would repeat their warnings.
-            digest = call_unattended(_check_notebook, exercise, solution[exercise.rule])
+            code = call_unattended(_check_notebook, exercise, solution[exercise.rule])
     except NotFound as error:
         report = grading.Report(no_points(exercise, str(error)), lambda: None)
-    remember(exercise, LastGraded(report.points, digest))
+    remember(exercise, LastGraded(report.points, code))
     return report
 
 
@@ -62,7 +62,7 @@ def _is_graded_in_cell(exercise: grading.Exercise) -> bool:
 
 
 def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) -> str:
-    """Return the function's `code_digest`.
+    """Return the function's `whole_code`.
 
     Raises NotFound if the teacher's grading would miss the function, or refuse its imports.
     """
@@ -83,4 +83,4 @@ def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) ->
             name for name, module in sys.modules.copy().items() if is_user_module(module)
         ]
         check_imports(definition, [*user_modules, *(file.stem for file in Path().glob("*.py"))])
-    return code_digest(definition)
+    return whole_code(definition, exercise)

@@ -19,6 +19,7 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
+from raftcore.user_code.applications.invariants import KeysReadInVain, add_keys_read_in_vain
 from raftcore.vocabulary.known import Known
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 from raftcore.vocabulary.wording import counted, join_with_and
@@ -60,12 +61,14 @@ class RunStatistics:
         self.exception = ""
         self.commands = CommandCoverage()
         self.endless: set[str] = set()
+        self.keys_read_in_vain: KeysReadInVain = {}
 
     def add(self, seed: int, result: RunResult) -> None:
         self.runs += 1
         self.observed_rules = result.observed_rules
         self.undecided += result.undecided
         self.endless |= result.endless
+        add_keys_read_in_vain(self.keys_read_in_vain, result.keys_read_in_vain)
         if result.exception and not self.exception:
             self.exception = f"with seed {seed}, {result.exception}; that is not a violation"
         if result.commands:

@@ -5,6 +5,7 @@ A property is "exercised" if a run got into a state in which it could have been 
 
 from collections.abc import Collection, Iterator, Mapping
 
+from raftcore._support.reprs import short_repr
 from raftcore.fuzz.application import TERMINATION
 from raftcore.fuzz.reports.run_statistics import RunStatistics
 from raftcore.user_code.applications.bytecode import can_return
@@ -34,6 +35,16 @@ def untested_properties(
             f"no run exercised {wanted}. Pass more seeds, or a config and faults with which it "
             "can be violated"
         )
+
+
+def vain_reads_remark(statistics: RunStatistics) -> str:
+    """A line for each invariant that has read only missing keys, which a correct one may do too."""
+    return "\n".join(
+        f"the invariant {name} has read only keys that never existed, such as "
+        f"{short_repr(min(keys, key=str))}; check their spelling"
+        for name, keys in statistics.keys_read_in_vain.items()
+        if keys and statistics.properties[name]
+    )
 
 
 def unjudged_programs(

@@ -22,13 +22,18 @@ from raftcore.user_code.applications.functions import (
 )
 from raftcore.user_code.common.timeout import limited
 from raftcore.vocabulary.basic_types import Index
-from raftcore.vocabulary.commands import InvariantVerdict
+from raftcore.vocabulary.commands import InvariantVerdict, may_be_setting_up
 
 type AnyInvariants = Functions | None
+
+type KeysReadInVain = dict[str, set[str] | None]
+"""For each invariant, the missing keys that it has asked for; None once it has read any other."""
 
 
 MAX_KEYS_SHOWN = 6
 """How many keys the sentence about a violated invariant quotes."""
+
+EARLY_ADVICE = "Check the key's spelling, or make it return True until the store is set up"
 
 
 def invariants_by_name(invariants: AnyInvariants) -> dict[str, Function]:
@@ -38,6 +43,12 @@ def invariants_by_name(invariants: AnyInvariants) -> dict[str, Function]:
         if not takes_one_argument(function):
             raise ConfigError(f"the invariant {name} must take only the store: def {name}(store)")
     return by_name
+
+
+def add_keys_read_in_vain(total: KeysReadInVain, addition: KeysReadInVain) -> None:
+    for name, keys in addition.items():
+        earlier_keys = total.get(name, set())
+        total[name] = None if keys is None or earlier_keys is None else earlier_keys | keys
 
 
 class _Problem(Struct, frozen=True):
@@ -60,7 +71,15 @@ class _InvariantCode(Struct, frozen=True):
 class StoreInvariants:
     """Checks the user's invariants once for each index, on the first server that applies it."""
 
-    __slots__ = ("_checked_index", "_code", "_holds", "_holds_by_none", "_why_unchecked")
+    __slots__ = (
+        "_checked_index",
+        "_code",
+        "_holds",
+        "_holds_by_none",
+        "_key_count",
+        "_why_unchecked",
+        "keys_read_in_vain",
+    )
 
     def __init__(self, invariants: Mapping[str, Function], timeout_s: float) -> None:
         functions = {
@@ -70,7 +89,9 @@ class StoreInvariants:
         self._code = _InvariantCode(functions, invariants)
         self._holds_by_none: set[str] = set()
         """The invariants that have run an assert or the like, so that None is a proper result."""
-        self._why_unchecked: dict[str, str] = {}
+        self.keys_read_in_vain: KeysReadInVain = {}
+        self._key_count = 0
+        self._why_unchecked: dict[str, _Problem] = {}
         """What each invariant last did instead of giving its first verdict."""
         self._checked_index: Index = 0
         self._holds: dict[str, bool] = {}
@@ -83,12 +104,14 @@ class StoreInvariants:
         if index <= self._checked_index:
             return []
         self._checked_index = index
+        self._key_count = len(kv_store)
         verdicts = []
         for name in self._code.by_name:
             store = Store(kv_store, index=index, now_ms=at_ms)
             problem = self._find_problem(name, store)
+            add_keys_read_in_vain(self.keys_read_in_vain, {name: store.keys_read_in_vain()})
             if problem and problem.may_be_early and name not in self._holds:
-                self._why_unchecked[name] = problem.text
+                self._why_unchecked[name] = problem
                 continue
             holds = problem is None
             if holds != self._holds.get(name):
@@ -99,13 +122,14 @@ class StoreInvariants:
                 self._holds[name] = holds
         return verdicts
 
-    def require_checked(self, has_answered: bool) -> None:
-        """Raise RuleError if an invariant has no verdict after a call, or after any answer."""
-        for name in self._code.by_name:
-            if name in self._holds or not (has_answered or name in self._why_unchecked):
+    def require_checked(self, answer_count: int, *, are_clients_busy: bool) -> None:
+        """Raise RuleError if an invariant has run without a verdict, and no setup explains that."""
+        is_early = are_clients_busy and may_be_setting_up(answer_count, self._key_count)
+        for name, problem in self._why_unchecked.items():
+            if name in self._holds or (is_early and not problem.is_wrong_type):
                 continue
-            reason = self._why_unchecked.get(name, "waits for the first change of the store")
-            raise RuleError(f"the invariant {name} was never checked: it {reason}")
+            advice = "" if problem.is_wrong_type else f". {EARLY_ADVICE}"
+            raise RuleError(f"the invariant {name} was never checked: it {problem.text}{advice}")
 
     def _find_problem(self, name: str, store: Store) -> _Problem | None:
         """Run an invariant, and return its problem, or None if it holds."""

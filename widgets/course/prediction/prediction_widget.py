@@ -1,5 +1,6 @@
 """`predict`: asks a question about a run, in a notebook, before the run shows the answer."""
 
+from collections.abc import Callable
 from math import inf
 from pathlib import Path
 
@@ -9,6 +10,7 @@ from IPython.display import display
 from raftcore import Cluster
 from raftcore.arguments.public import public_class
 from raftcore.course.predictions import Prediction, Score, score
+from raftcore.course.predictions.answers import Answer
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
 from raftcore.errors import FileError, RaftLabError
 from widgets.course.prediction.continuation import continuation_story
@@ -214,7 +216,7 @@ class Predict:
     and `predict.score()` counts the correct ones.
 
     Args:
-        question: A question in `raftcore.course.QUESTIONS`.
+        question: A text in `raftcore.course.QUESTIONS`, or a function that `@question` decorates.
         cluster: The cluster to ask about, as it is now. A lab that plays it pauses, so that it does
             not reveal the answer. By default, the question creates its own cluster.
         seed: The seed for the question's own cluster. The default is 1.
@@ -239,7 +241,7 @@ class Predict:
 
     def __call__(
         self,
-        question: str,
+        question: str | Callable[[Cluster], Answer],
         cluster: Cluster | None = None,
         *,
         seed: int | None = None,

@@ -16,11 +16,10 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
-      - name: Install bubblewrap, and allow its namespaces
+      - name: Install bubblewrap
         run: |
           sudo apt-get update -qq
           sudo apt-get install -qq --yes bubblewrap
-          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - name: Write result.json
         run: python .autograder/autograder.py
       - uses: actions/upload-artifact@v7

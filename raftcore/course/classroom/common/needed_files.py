@@ -5,6 +5,8 @@ The folder may be Downloads. So a file is chosen only because the work is in it,
 
 import json
 import re
+from collections import defaultdict
+from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -26,12 +28,14 @@ class ExerciseFiles(NamedTuple):
         modules: Those that the code may import. Only running it shows whether it does.
         rivals: Other code that the student may have meant, for the receipt.
         problem: Why there is no function to grade, or "".
+        cells: For each notebook, the texts of the cells that count, by their numbers.
     """
 
     own_files: set[Path]
     modules: set[Path]
     rivals: list[str]
     problem: str = ""
+    cells: Mapping[Path, Mapping[int, str]] = {}
 
 
 def notebook_name(exercise: Exercise) -> str:
@@ -52,10 +56,26 @@ def exercise_files(exercise: Exercise, texts: dict[Path, str]) -> ExerciseFiles:
     own_files = {
         statement.file for statement in definition.needed_statements if not statement.is_import
     }
+    needed_cells = [statement.cell for statement in definition.needed_statements]
     if definition.name != exercise.rule:  # a call such as grade(rule=mine) tells the grader so
         call = re.compile(rf"{exercise.rule}\s*=\s*[\w.]*\b{definition.name}\b")
-        own_files.update([file for file, text in texts.items() if call.search(text)][:1])
-    return ExerciseFiles(own_files, modules, [rival.place for rival in definition.rivals])
+        for cell in [cell for cell in cells if call.search(cell.text)][:1]:
+            own_files.add(cell.file)
+            needed_cells.append(cell)
+    cell_texts = defaultdict[Path, dict[int, str]](dict)
+    for cell in needed_cells:
+        if cell.number:
+            cell_texts[cell.file][cell.number] = cell.text
+    rivals = [rival.place for rival in definition.rivals]
+    return ExerciseFiles(own_files, modules, rivals, cells=cell_texts)
+
+
+def notebook_of(texts: Mapping[int, str]) -> dict[str, object]:
+    """A notebook with these cells of code. Empty ones between them keep their numbers."""
+    empty_cell = {"cell_type": "code", "metadata": {}, "outputs": [], "execution_count": None}
+    numbers = range(1, max(texts) + 1)
+    cells = [empty_cell | {"source": texts.get(number, "")} for number in numbers]
+    return {"cells": cells, "metadata": {}, "nbformat": 4, "nbformat_minor": 4}
 
 
 def _is_about(exercise: Exercise, file: Path, texts: dict[Path, str]) -> bool:

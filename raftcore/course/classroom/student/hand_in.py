@@ -6,6 +6,7 @@ The receipt asks the grader's own functions. It needs neither the roster nor the
 import getpass
 import os
 import sys
+import textwrap
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -17,10 +18,11 @@ from raftcore.arguments.public import public_function
 from raftcore.course.classroom.common.archives import zip_bytes
 from raftcore.course.classroom.common.assignment import Assignment, check_assignment
 from raftcore.course.classroom.common.work_files import FOLDER_NAME, RECEIPT, why_skipped
-from raftcore.course.classroom.student.earlier_zip import back_up, check_nothing_is_better
-from raftcore.course.classroom.student.receipt import Survey
+from raftcore.course.classroom.student.best_work import best_work
+from raftcore.course.classroom.student.earlier_work import back_up
 from raftcore.course.student_seed import is_same_id, student_seed
 from raftcore.errors import ConfigError
+from raftcore.told_runs.layout import LINE_WIDTH
 
 
 @public_function
@@ -36,8 +38,12 @@ def hand_in(
     """Pack the work in the current folder into `<name>.zip`, and print a receipt.
 
     Only what the tasks count is packed, with the files that this code imports. The receipt has the
-    points for exercises, questions and challenges. Each exercise takes a few seconds. An earlier
-    ZIP file with other contents moves to the folder `backups`. Nothing is sent to the teacher.
+    points for exercises, questions and challenges. Each exercise takes a few seconds. Nothing is
+    sent to the teacher.
+
+    If your earlier ZIP file has better work for a task, or if the code that you last graded is
+    better than the saved code, that is packed instead, and the receipt says so. An earlier ZIP file
+    with other contents moves to the folder `backups`.
 
     Args:
         name: The name of the assignment.
@@ -49,8 +55,6 @@ def hand_in(
 
     Raises:
         ConfigError: The id is missing, or a task is unknown.
-        ControlError: An exercise got more points when it was last graded than its saved code
-            gets, or the earlier ZIP file has better work.
         OSError: The ZIP file can't be written.
     """
     student_seed(student, name)  # raises ConfigError for a missing id
@@ -67,26 +71,33 @@ def hand_in(
     folder = Path.cwd()
     path = folder / portable_name(f"{name}.zip")
     with scratch_folder("raft-hand-in-") as scratch:
-        survey = Survey(folder, in_order(_own_files(folder)), str(student), scratch)
-        states = dict(survey.states(assignment))
-    contents = dict(sorted(survey.contents.items()))
+        files = in_order(_own_files(folder))
+        contents, states = best_work(assignment, str(student), files, path, scratch)
     lines = [
         f"{name}: the work of {student}",
         *_hub_lines(str(student)),
         "",
-        *(f"- {title}: {state}" for title, state in states.items()),
-        *(f"- {problem}" for problem in survey.problems),
+        *(f"- {state}" for state in states),
         "",
         f"{path.name} contains:",
         *(f"  {file_name}" for file_name in (*contents, RECEIPT)),
     ]
     receipt = "".join(f"{printable(line)}\n" for line in lines)
     archive = zip_bytes([*contents.items(), (RECEIPT, receipt.encode())])
-    check_nothing_is_better(path, str(student), states)
     note = back_up(path, contents)
     save_atomically(path, lambda file: file.write_bytes(archive))
     advice = f"Hand in {path.name}. After any change, run this cell again."
-    sys.stdout.write(f"{receipt}\n{note}{advice}\n")
+    sys.stdout.write(_broken_at_spaces(f"{receipt}\n{note}{advice}\n"))
+
+
+def _broken_at_spaces(text: str) -> str:
+    """The text for the screen. A notebook would break a long line within a word."""
+    if not type(sys.stdout).__module__.startswith("ipykernel"):
+        return text
+    wrapper = textwrap.TextWrapper(
+        LINE_WIDTH, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False
+    )
+    return "\n".join(map(wrapper.fill, text.split("\n")))
 
 
 def _own_files(folder: Path) -> Iterator[Path]:

@@ -1,14 +1,15 @@
 """Finds the work for each task in a student's folder, and says what the grader will make of it.
 
 What needs the student's attention is in capitals, since a receipt is plain text.
-A state that has points or lines begins with them, as in "solved, 8 of 10", for earlier_zip.py.
 """
 
 import json
 import shutil
-from collections.abc import Callable, Iterator
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import cached_property, partial
 from pathlib import Path
+from typing import NamedTuple
 
 from raftcore._support.reprs import short_repr
 from raftcore.course.classroom.common.assignment import Assignment
@@ -18,6 +19,7 @@ from raftcore.course.classroom.common.needed_files import (
     code_text,
     exercise_files,
     notebook_name,
+    notebook_of,
     packed_contents,
     possible_rafts,
 )
@@ -25,54 +27,97 @@ from raftcore.course.classroom.student.trial_grading import TrialGrade, trial_gr
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import no_points
+from raftcore.course.predictions import QUESTIONS
 from raftcore.course.predictions.saved_answers import SavedAnswer, is_meant_as_answers, load_answers
 from raftcore.course.project.project_files import NO_RAFT, find_raft, is_starter
 from raftcore.course.project.student_file import load_raft
 from raftcore.course.student_seed import is_same_id
 from raftcore.course.submissions.exercise_grading import MAX_BYTES
-from raftcore.course.submissions.last_graded import last_graded
-from raftcore.errors import ControlError, FileError, RuleError
+from raftcore.course.submissions.outcome import Outcome
+from raftcore.errors import FileError, RuleError
 from raftcore.nodes.program import why_no_programs
-from raftcore.vocabulary.wording import counted
+from raftcore.vocabulary.wording import counted, join_with_and
 
 REDO = "If your id is right now, run this task's cell again, and do it once more."
+
+TITLES = {
+    "questions": 'Question "{}"',
+    "challenges": 'Challenge "{}"',
+    "exercises": "Exercise {}",
+    "project": "Project ({})",
+}
+
+
+class Work(NamedTuple):
+    """What a folder has for one task.
+
+    Attributes:
+        state: The receipt's sentences about it.
+        amount: Its points. A project has none before the teacher's runs, so there it is its lines.
+        max_points: None for the project.
+    """
+
+    state: str
+    amount: int = 0
+    max_points: int | None = None
+
+    @property
+    def is_full(self) -> bool:
+        return self.amount == self.max_points
+
+    def is_better_than(self, other: Work) -> bool:
+        """Whether it has more points, or twice the code."""
+        return self.amount > other.amount * (2 if self.max_points is None else 1)
+
+
+def title_of(kind: str, name: str) -> str:
+    """A task's title in the receipt. `kind` is a field of `Assignment`."""
+    return TITLES[kind].format(name)
 
 
 class Survey:
     """Looks at the `files` in a folder for one student. `copy` is an empty folder for trials.
 
     Attributes:
-        contents: What the ZIP file must hold for the tasks so far, by path.
         problems: A line for each file that may hold work, but can't be read.
     """
 
-    def __init__(self, folder: Path, files: list[Path], student: str, copy: Path) -> None:
-        self.contents: dict[str, bytes] = {}
+    def __init__(self, folder: Path, files: Sequence[Path], student: str, copy: Path) -> None:
         self.problems: list[str] = []
         self._folder = folder
         self._files = files
         self._student = student
         self._copy = copy
+        self._needed_files: dict[str, set[Path]] = defaultdict(set)
+        """The files of each task by its title, and under "" those that are damaged."""
+        self._needed_cells: dict[Path, dict[int, str]] = defaultdict(dict)
+        """The cells that count, of the notebooks that are not the assigned ones."""
 
-    def states(self, assignment: Assignment) -> Iterator[tuple[str, str]]:
-        """The title and state of each task. Raises ControlError if graded code is not saved."""
+    def works(self, assignment: Assignment) -> Iterator[tuple[str, Work]]:
+        """The title and the work of each task."""
         for question in assignment.questions:
-            yield f'Question "{question}"', self._question_state(question)
-        if assignment.questions:
-            self._pack_answers(assignment.questions)
+            yield title_of("questions", question), self._question_work(question)
         for challenge in assignment.challenges:
-            yield f'Challenge "{challenge}"', self._challenge_state(challenge)
+            yield title_of("challenges", challenge), self._challenge_work(challenge)
         # The project comes before the exercises, whose graders will see its files too.
-        project_state = self._project_state() if assignment.project else ""
-        yield from self._exercise_states([EXERCISES[number] for number in assignment.exercises])
-        if assignment.project:
-            yield f"Project ({', '.join(assignment.project)})", project_state
+        project_title = title_of("project", ", ".join(assignment.project))
+        project_work = self._project_work(project_title) if assignment.project else None
+        yield from self._exercise_works([EXERCISES[number] for number in assignment.exercises])
+        if project_work:
+            yield project_title, project_work
+
+    def contents_for(self, titles: Collection[str]) -> dict[str, bytes]:
+        """What a ZIP file must hold for these tasks, by path. Call `works` first."""
+        contents = self._answers_for(titles)
+        for file in set[Path]().union(*(self._needed_files[title] for title in ("", *titles))):
+            if cells := self._needed_cells.get(file):
+                contents[self._name(file)] = json.dumps(notebook_of(cells), indent=1).encode()
+            else:
+                contents[self._name(file)] = packed_contents(file)
+        return contents
 
     def _name(self, file: Path) -> str:
         return file.relative_to(self._folder).as_posix()
-
-    def _pack(self, *files: Path) -> None:
-        self.contents |= {self._name(file): packed_contents(file) for file in files}
 
     def _read_all[T](self, read: Callable[[Path], T], *suffixes: str) -> dict[Path, T]:
         """What `read` makes of each file with such a suffix, unless it is of another kind."""
@@ -92,7 +137,7 @@ class Survey:
     def _pack_damaged(self, file: Path) -> None:
         """With the file, the teacher sees that there was work, and does not give it 0 points."""
         self.problems.append(f"{self._name(file)}: CAN'T BE READ. It is damaged.")
-        self._pack(file)
+        self._needed_files[""].add(file)
 
     # ---- questions and challenges
 
@@ -100,8 +145,12 @@ class Survey:
     def _answers(self) -> dict[Path, tuple[SavedAnswer, ...]]:
         return self._read_all(load_answers, ".json")
 
-    def _question_state(self, question: str) -> str:
+    def _question_work(self, question: str) -> Work:
         outcome = grade_question(tuple(self._answers), question, self._student)
+        state = self._question_state(question, outcome)
+        return Work(state, outcome.grade.points, outcome.grade.max_points)
+
+    def _question_state(self, question: str, outcome: Outcome) -> str:
         points = f"{outcome.grade.points} of {outcome.grade.max_points}"
         if outcome.counted:
             return f"answered, {points}."
@@ -114,18 +163,21 @@ class Survey:
             return f"DONE WITH ANOTHER ID ({names}), {points}. {REDO}"
         return f"NOT ANSWERED, {points}."
 
-    def _pack_answers(self, questions: tuple[str, ...]) -> None:
-        """Pack this student's answers to these questions. A file may have others too."""
-        for file, answers in self._answers.items():
+    def _answers_for(self, titles: Collection[str]) -> dict[str, bytes]:
+        """The files with only this student's answers to the questions that have these titles."""
+        contents = {}
+        has_questions = any(title_of("questions", text) in titles for text in QUESTIONS)
+        for file, answers in self._answers.items() if has_questions else ():
             # They are copied as JSON, so that they stay in the format of their file's version.
             document = json.loads(file.read_bytes())
             document["answers"] = [
                 entry
                 for entry, answer in zip(document.get("answers", ()), answers, strict=True)
-                if answer.question in questions and answer.is_for(self._student)
+                if title_of("questions", answer.question) in titles and answer.is_for(self._student)
             ]
             if document["answers"]:
-                self.contents[self._name(file)] = json.dumps(document, indent=1).encode()
+                contents[self._name(file)] = json.dumps(document, indent=1).encode()
+        return contents
 
     @cached_property
     def _recordings(self) -> list[Path]:
@@ -136,7 +188,7 @@ class Survey:
             file for file, is_ours in self._read_all(is_recording, ".parquet").items() if is_ours
         ]
 
-    def _challenge_state(self, challenge: str) -> str:
+    def _challenge_work(self, challenge: str) -> Work:
         grade = partial(grade_challenge, challenge=challenge, student=self._student)
         own_files = [file for file in self._files if file.name == run_file(challenge)]
         outcomes = {file: grade((file,)) for file in dict.fromkeys(own_files + self._recordings)}
@@ -144,16 +196,16 @@ class Survey:
         best_file = max(attempts, key=lambda file: outcomes[file].grade.points, default=None)
         outcome = outcomes[best_file] if best_file else grade(())
         points = f"{outcome.grade.points} of {outcome.grade.max_points}"
+        state = f"NOT SOLVED, {points}. No run is saved for this id."
         if best_file:
-            self._pack(best_file)
-            if outcome.grade.points:
-                return f"solved, {points}."
-            return f"NOT SOLVED, {points}. {outcome.grade.first_difference}"
-        if damaged_files := [file for file in own_files if outcomes[file].unread]:
+            self._needed_files[title_of("challenges", challenge)].add(best_file)
+            failure = f"NOT SOLVED, {points}. {outcome.grade.first_difference}"
+            state = f"solved, {points}." if outcome.grade.points else failure
+        elif damaged_files := [file for file in own_files if outcomes[file].unread]:
             self._pack_damaged(damaged_files[0])
         elif own_files:
-            return f"DONE WITH ANOTHER ID, {points}. {REDO}"
-        return f"NOT SOLVED, {points}. No run is saved for this id."
+            state = f"DONE WITH ANOTHER ID, {points}. {REDO}"
+        return Work(state, outcome.grade.points, outcome.grade.max_points)
 
     # ---- code
 
@@ -161,13 +213,16 @@ class Survey:
     def _texts(self) -> dict[Path, str]:
         return self._read_all(code_text, ".ipynb", ".py", ".go")
 
-    def _exercise_states(self, exercises: list[Exercise]) -> Iterator[tuple[str, str]]:
+    def _exercise_works(self, exercises: list[Exercise]) -> Iterator[tuple[str, Work]]:
         if not exercises:
             return
         texts = {file: text for file, text in self._texts.items() if file.suffix != ".go"}
         choices = [exercise_files(exercise, texts) for exercise in exercises]
-        for choice in choices:
-            self._pack(*choice.own_files)
+        for exercise, choice in zip(exercises, choices, strict=True):
+            self._needed_files[title_of("exercises", exercise.number)] |= choice.own_files
+            for file, cells in choice.cells.items():
+                if not _is_assigned(file, exercises):
+                    self._needed_cells[file] |= cells
         copies = self._copy_code({module for choice in choices for module in choice.modules})
         problems = [choice.problem for choice in choices]
         if sum(file.stat().st_size for file in copies) > MAX_BYTES:
@@ -178,33 +233,30 @@ class Survey:
         trials = iter(trial_grades(gradable_exercises, copies))
         grades = [TrialGrade(None, problem) if problem else next(trials) for problem in problems]
         for exercise, choice, trial in zip(exercises, choices, grades, strict=True):
-            self._check_is_saved(exercise, trial)
+            title = title_of("exercises", exercise.number)
+            files = self._needed_files[title]
             if trial.imported_files is None:  # the grader needs them to find the same problem
-                self._pack(*choice.modules)
+                files |= choice.modules
             for copy in trial.imported_files or ():
-                self._pack(self._folder / copy.relative_to(self._copy))
-            yield f"Exercise {exercise.number}", self._exercise_state(exercise, choice, trial)
+                files.add(self._folder / copy.relative_to(self._copy))
+            state = self._exercise_state(exercise, choice, trial)
+            notebooks = [file for file in files if file.suffix == ".ipynb"]
+            others = [file for file in notebooks if not _is_assigned(file, exercises)]
+            if others and not trial.points:
+                files.difference_update(others)
+                names = join_with_and(sorted(map(self._name, others)))
+                state += f" NOT PACKED: {names}. Work in {notebook_name(exercise)}."
+            yield title, Work(state, trial.points or 0, no_points(exercise, "").max_points)
 
     def _copy_code(self, modules: set[Path]) -> list[Path]:
         """Copy the packed notebooks and Python files, and these modules. Returns the copies."""
-        contents = self.contents | {self._name(file): file.read_bytes() for file in modules}
+        contents = self.contents_for(list(self._needed_files))
+        contents |= {self._name(file): file.read_bytes() for file in modules}
         names = sorted(name for name in contents if name.endswith((".py", ".ipynb")))
         for name in names:
             (self._copy / name).parent.mkdir(parents=True, exist_ok=True)
             (self._copy / name).write_bytes(contents[name])
         return [self._copy / name for name in names]
-
-    def _check_is_saved(self, exercise: Exercise, trial: TrialGrade) -> None:
-        graded = last_graded(exercise, {self._folder, *(file.parent for file in self._texts)})
-        points = trial.points or 0
-        if graded and graded.points > points and graded.digest != trial.digest:
-            saved = f"the saved code ({trial.place})" if trial.place else "what is saved"
-            raise ControlError(
-                f"nothing was packed: exercise {exercise.number} got {graded.points} points when "
-                f"you last graded it, but {saved} gets {points}. Go to that notebook, save it with "
-                "Ctrl + S, and run this cell again. If it is saved, restart its kernel and run its "
-                "cells, so that the saved code is the last that you have graded"
-            )
 
     def _exercise_state(self, exercise: Exercise, choice: ExerciseFiles, trial: TrialGrade) -> str:
         if trial.points is None:
@@ -225,24 +277,33 @@ class Survey:
                 state += f" CHECK that you don't mean {' or '.join(choice.rivals)}."
         return state
 
-    def _project_state(self) -> str:
+    def _project_work(self, title: str) -> Work:
         files = possible_rafts(self._texts)
         raft = find_raft(files)
         if raft is None:
-            return f"MISSING. {NO_RAFT}"
+            return Work(f"MISSING. {NO_RAFT}")
         main = raft.file
         if is_starter(main, f"raft{main.suffix}"):
-            return "UNCHANGED since the handout. Save your raft.py or raft.go in this folder."
-        self._pack(*filter(Path.is_file, (main.parent / name for name in raft.sources)))
+            return Work("UNCHANGED since the handout. Save your raft.py or raft.go in this folder.")
+        sources = (main.parent / name for name in raft.sources)
+        self._needed_files[title].update(filter(Path.is_file, sources))
         rivals = "".join(f", and not in {name}" for name in raft.ignored)
         lines = counted(raft.own_line_count, "line")
         state = f"found, {lines} of your own in {self._name(main)}{rivals}."
         if main.suffix == ".go" and (problem := why_no_programs()):
-            return f"{state} It was NOT BUILT. {problem}"
+            return Work(f"{state} It was NOT BUILT. {problem}", raft.own_line_count)
         if main.suffix == ".go" and not shutil.which("go"):
-            return f"{state} It was NOT BUILT, since this computer has no Go."
+            state += " It was NOT BUILT, since this computer has no Go."
+            return Work(state, raft.own_line_count)
         try:
             load_raft(main)
         except RuleError as error:
-            return f"CAN'T BE GRADED. {error}"
-        return f"{state} It loads, and your teacher's runs decide its points."
+            return Work(f"CAN'T BE GRADED. {error}")
+        state += " It loads, and your teacher's runs decide its points."
+        return Work(state, raft.own_line_count)
+
+
+def _is_assigned(notebook: Path, exercises: list[Exercise]) -> bool:
+    """Whether it is an exercise's own notebook, or a copy such as "01_answer_request_vote (1)"."""
+    names = (notebook_name(exercise).removesuffix(".ipynb") for exercise in exercises)
+    return any(name in notebook.stem for name in names)

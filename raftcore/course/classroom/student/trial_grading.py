@@ -19,7 +19,6 @@ from raftcore.course.grading.exercises import BUILT_IN, EXERCISES
 from raftcore.course.grading.grade import grade_solution
 from raftcore.course.grading.solution import Solution
 from raftcore.course.submissions.definitions import NotFound, find_definition, load_function
-from raftcore.course.submissions.last_graded import code_digest
 from raftcore.course.submissions.source_text import read_submission
 from raftcore.errors import RaftLabError
 from raftcore.workers import count_cores, pack
@@ -38,14 +37,12 @@ class TrialGrade(NamedTuple):
         points: None if the function can't be graded.
         text: The main mistake, or why it can't be graded.
         place: Where the function is, such as "line 3 of vote.py".
-        digest: The `code_digest` of the function.
         imported_files: The submitted files that ran; None if the function never did.
     """
 
     points: int | None
     text: str
     place: str = ""
-    digest: str = ""
     imported_files: tuple[Path, ...] | None = None
 
 
@@ -137,7 +134,6 @@ def main() -> None:
             report.points,
             report.first_difference,
             definition.statement.place,
-            code_digest(definition),
             tuple(definition.modules.imported_files),
         )
     result_file.write_bytes(pickle.dumps(grade))

@@ -20,7 +20,13 @@ from msgspec.structs import replace
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.portable_paths import scratch_folder
 from raftcore._support.progress_line import silent
-from raftcore.course.classroom.common.tasks import PartTask, Settings, Task
+from raftcore.course.classroom.common.tasks import (
+    ChallengeTask,
+    PartTask,
+    QuestionTask,
+    Settings,
+    Task,
+)
 from raftcore.course.classroom.teacher.course_file import load_modules
 from raftcore.course.classroom.teacher.uploads import Files
 from raftcore.course.submissions.outcome import GraderError, Outcome, short_message
@@ -33,9 +39,13 @@ LAB = Path(__file__).parents[4]
 
 
 class NotGraded(Struct, frozen=True):
-    """A task that has no points yet, which is not the same as zero. Only the teacher sees `why`."""
+    """A task that has no points yet, which is not the same as zero.
+
+    The student sees `why` only if it is about their own files, which could not be read.
+    """
 
     why: str
+    is_unread: bool = False
 
 
 Mark: TypeAlias = Outcome | NotGraded
@@ -44,7 +54,7 @@ Mark: TypeAlias = Outcome | NotGraded
 class GradingJob(Struct, frozen=True, eq=False):
     """One task to grade for one author. `student` is a student's id or a group's name.
 
-    `seed` replaces the seed of the settings, unless it is None.
+    `seed` replaces the seed of the settings, unless it is None. `member_ids` are a group's.
     """
 
     assignment: str
@@ -52,6 +62,7 @@ class GradingJob(Struct, frozen=True, eq=False):
     task: Task
     files: Files
     seed: int | None = None
+    member_ids: tuple[str, ...] = ()
 
 
 def unless_unread(mark: Mark, unread_files: Sequence[str]) -> Mark:
@@ -59,7 +70,7 @@ def unless_unread(mark: Mark, unread_files: Sequence[str]) -> Mark:
     if not isinstance(mark, Outcome) or mark.grade.points or mark.counted:
         return mark
     why = " ".join([mark.unread, *unread_files]).strip()
-    return NotGraded(why) if why else mark
+    return NotGraded(why, is_unread=True) if why else mark
 
 
 class Grader:
@@ -123,7 +134,8 @@ class Grader:
     def _key(self, job: GradingJob) -> str:
         """A key that changes whenever anything that the outcome depends on changes."""
         seed = self._settings_for(job).seed if isinstance(job.task, PartTask) else None
-        inputs = (self._common_inputs, seed, job.student, job.task, _digests(job.files))
+        ids = job.student, *job.member_ids
+        inputs = (self._common_inputs, seed, ids, job.task, _digests(job.files))
         return sha256(repr(inputs).encode()).hexdigest()
 
     def _settings_for(self, job: GradingJob) -> Settings:
@@ -174,7 +186,12 @@ def _grade_and_cache(
     """Grade, and save the outcome at once, so that an interrupt loses no finished work."""
     load_modules(settings.modules)
     with scratch_folder("job-", scratch) as folder:
-        outcome = job.task.grade(job.student, _copy_files(job.files, folder), settings)
+        files = _copy_files(job.files, folder)
+        # A member who types their own id gets their own questions and challenges, which count too.
+        is_personal = isinstance(job.task, QuestionTask | ChallengeTask)
+        ids = job.student, *(job.member_ids if is_personal else ())
+        outcomes = [job.task.grade(name, files, settings) for name in ids]
+        outcome = max(outcomes, key=lambda it: (it.grade.points, bool(it.counted)))
     check_criteria(job.task, outcome)
     outcome = outcome.with_short_messages()
     encoded = msgspec.json.encode(outcome)

@@ -186,13 +186,17 @@ class Gradebook(Struct, frozen=True):
             yield [student.id, student.name, *self._points(student), total, self.status(student)]
 
     def upload_table(self) -> Iterator[list[str]]:
-        """The rows of upload.csv: the roster's identifying columns, and the weighted points."""
+        """The rows of upload.csv: the roster's identifying columns, and the weighted points.
+
+        A student with a task that is not graded has no row, since Moodle's import reads an empty
+        cell as "no grade", and would remove one that is published.
+        """
         rows = dict(read_roster(Path(self.course.roster)))
         header = next(iter(rows.values()), {})
         columns = [name for name in header if column_name(name) in UPLOAD_COLUMNS]
         yield [*columns, *(assignment.name for assignment in self.course.assignments)]
         for student in self.course.students:
-            if row := rows.get(student.id):
+            if (row := rows.get(student.id)) and all(self._points(student)):
                 yield [*(row[name] for name in columns), *self._points(student)]
 
     def _points(self, student: Student) -> list[str]:

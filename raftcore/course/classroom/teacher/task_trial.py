@@ -1,7 +1,9 @@
 """Tries a teacher's own tasks as students will meet them, before they are handed out."""
 
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from traceback import extract_tb
 
@@ -22,6 +24,7 @@ from raftcore.course.predictions.answers import Answer
 from raftcore.course.student_seed import student_seed
 from raftcore.errors import ConfigError, RaftLabError
 from raftcore.user_code.common.timeout import limited
+from raftcore.vocabulary.wording import join_with_and
 
 TASK_LIMIT_S = 30.0
 """After this time, a task is tried with no further id."""
@@ -34,6 +37,8 @@ IDLE_MS = 2_000.0
 
 SAMPLE_IDS = ("ada", "bob", "cy")
 """The ids for a course that has no students yet."""
+
+MAX_NAMED_IDS = 3
 
 USE_THE_SEED = "pass the seed to the cluster, and draw random numbers only from Random(seed)"
 
@@ -49,7 +54,9 @@ def try_own_tasks(course: Course, assignment: Assignment) -> list[str]:
     for text in assignment.questions:
         question = QUESTIONS[text]
         if is_user_function(question.start) or is_user_function(question.answer):
-            notes += _try_ids("question", text, _ask, ids, course)
+            ids_by_key = defaultdict[str, list[str]](list)
+            notes += _try_ids("question", text, partial(_ask, ids_by_key), ids, course)
+            notes.append(_spread_text(text, ids_by_key))
     built_in_challenges = {spec.name: spec for topic in BY_LAB.values() for spec in topic}
     for name in assignment.challenges:
         if CHALLENGES[name] is not built_in_challenges.get(name):
@@ -95,7 +102,16 @@ def _grade_starter(number: str) -> None:
     grade_solution(exercise, Solution(exercise, exercise.given_names()[exercise.rule]))
 
 
-def _ask(text: str, student: str) -> str:
+def _spread_text(question: str, ids_by_key: dict[str, list[str]]) -> str:
+    """The right answers, the rarest last. A rare one may be a mistake, so its ids are named."""
+    parts = [
+        f"“{key}” for {join_with_and(ids) if len(ids) <= MAX_NAMED_IDS else f'{len(ids)} ids'}"
+        for key, ids in sorted(ids_by_key.items(), key=lambda item: -len(item[1]))
+    ]
+    return f"The right answers to the question {question!r}: {'; '.join(parts)}."
+
+
+def _ask(ids_by_key: dict[str, list[str]], text: str, student: str) -> str:
     prediction = Prediction(text, student=student)
     answer: object = prediction.answer
     if not isinstance(answer, Answer):
@@ -104,6 +120,7 @@ def _ask(text: str, student: str) -> str:
             f"{short_repr(answer)}; return a Choice, Several, Number or Order"
         )
     prediction.commit(answer.right)
+    ids_by_key[answer.solution].append(student)
     repetition = Prediction(text, student=student)
     is_same_start = (repetition.scenario, repetition.at_ms) == (
         prediction.scenario,

@@ -1,12 +1,9 @@
 """In any folder, the ZIP file has the student's latest work and nothing else, and none is lost."""
 
 import json
-import os
 import re
 import shutil
-import subprocess
-import sys
-from contextlib import chdir, suppress
+from contextlib import chdir
 from pathlib import Path
 from random import Random
 from zipfile import ZipFile, is_zipfile
@@ -22,13 +19,11 @@ from helpers.seeds import seeds
 from helpers.votes import RIGHT, WRONG
 from solutions import project_part_1
 
-from raftcore import Cluster, ControlError
+from raftcore import Cluster
 from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
 from raftcore.course import CHALLENGES, hand_in
 from raftcore.course.classroom.teacher.course_file import load_modules
-from raftcore.course.predictions import Prediction
-from raftcore.course.predictions.saved_answers import save_answer
 from raftcore.course.student_seed import student_seed
 
 CHALLENGE = "Two leaders"
@@ -196,36 +191,12 @@ def test_no_sequence_of_hand_ins_on_two_computers_loses_work(seed: int) -> None:
                         archive.writestr("week/report.md", f"version {step}")
             earlier = members() if Path("week.zip").exists() else {}
             is_ours = earlier.pop("receipt.txt", None)
-            with suppress(ControlError):
-                hand_in("week", student="ada", **tasks)
+            hand_in("week", student="ada", **tasks)
 
             packed_so_far[here].update(earlier.values())
             assert packed_so_far[here] <= set(everything_here())
             assert "receipt.txt" in members()
             assert not is_ours or earlier.keys() <= members().keys()
-
-
-def test_the_refusals_advice_joins_the_work_of_two_computers(capsys) -> None:
-    questions = [QUESTION, "How many more servers may crash without stopping commits?"]
-    for computer, question in zip("ab", questions, strict=True):
-        prediction = Prediction(question, student="ada")
-        prediction.commit(prediction.answer.right)
-        Path(computer).mkdir()
-        save_answer(Path(computer, "predictions.json"), prediction)
-    with chdir("a"):
-        hand_in("week", student="ada", questions=questions)
-    shutil.copy("a/week.zip", "b")
-
-    with chdir("b"):
-        with pytest.raises(ControlError, match="into a new subfolder"):
-            hand_in("week", student="ada", questions=questions)
-        shutil.unpack_archive("week.zip", "other computer")
-        capsys.readouterr()
-        hand_in("week", student="ada", questions=questions)
-        assert capsys.readouterr().out.count("answered, 1 of 1") == 2
-
-        hand_in("part", student="ada", questions=questions[1:])
-        assert members("part.zip").keys() == {"predictions.json", "receipt.txt"}
 
 
 @pytest.mark.parametrize("names", ["ab", "ba"])
@@ -251,73 +222,8 @@ def test_a_raft_is_not_replaced_by_little_more_than_the_starter() -> None:
     hand_in("week", student="ada", project=["elections"])
     Path("raft.py").write_bytes((LABS / "project/raft.py").read_bytes() + b"x = 1")
 
-    with pytest.raises(ControlError, match="Project"):
-        hand_in("week", student="ada", project=["elections"])
-
-
-@pytest.mark.parametrize("name", ["week.zip", "week (1).zip"])
-def test_a_refusal_names_the_better_work_and_another_id_does_not_count_as_such(name) -> None:
-    answer(Path(), "ada")
-    hand_in("week", student="ada", questions=[QUESTION])
-    hand_in("week", student="ada", questions=[QUESTION])
-    assert len(list(Path().rglob("*.zip"))) == 1
-    Path("predictions.json").unlink()
-    Path("week.zip").rename(name)
-
-    with pytest.raises(ControlError) as refusal:
-        hand_in("week", student="ADA", questions=[QUESTION])
-    assert str(refusal.value) == Mentions(f"{name} … {QUESTION} … unpack … move")
-    hand_in("week", student="bob", questions=[QUESTION])
-    assert len(list(Path().rglob("*.zip"))) == 2
-
-
-NEEDS_FLOOR = RIGHT.replace("request.term ==", "floor(request.term) ==")
-
-KERNEL = """
-import sys
-from IPython import InteractiveShell
-from raftcore.course import grade
-from raftcore.course.grading import cluster_runs
-cluster_runs.RANDOM_RUNS = (2, 2)
-shell = InteractiveShell.instance(user_ns={"grade": grade})
-for cell in sys.argv[1:]:
-    shell.run_cell(cell, store_history=True).raise_error()
-    shell.run_cell("grade(answer_request_vote=answer_request_vote)", store_history=True)
-"""
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "saved, graded, stops",
-    [
-        (WRONG, [WRONG, RIGHT], True),
-        ("", [RIGHT], True),
-        (NEEDS_FLOOR, [f"from math import floor\n{NEEDS_FLOOR}"], True),
-        (WRONG, [RIGHT, WRONG], False),
-        (RIGHT, [RIGHT, WRONG], False),
-    ],
-    ids=[
-        "an unsaved fix",
-        "never saved",
-        "an unsaved import",
-        "a fix that was undone",
-        "an unsaved experiment",
-    ],
-)
-def test_no_less_is_handed_in_than_was_last_graded(saved, graded, stops, tmp_path) -> None:
-    folder = Path("exercises" if saved == WRONG else ".")
-    folder.mkdir(exist_ok=True)
-    write_notebook(folder / NOTEBOOK, saved)
-    environment = os.environ | {"IPYTHONDIR": str(tmp_path / ".ipython")}
-    subprocess.run([sys.executable, "-c", KERNEL, *graded], cwd=folder, env=environment, check=True)
-
-    if stops:
-        with pytest.raises(ControlError) as refusal:
-            hand_in("week", student="ada", exercises=["01"])
-        assert str(refusal.value) == Mentions("01 … 20 … save")
-    else:
-        hand_in("week", student="ada", exercises=["01"])
-    assert Path("week.zip").exists() != stops
+    hand_in("week", student="ada", project=["elections"])
+    assert members()["raft.py"] == Path(project_part_1.__file__).read_bytes()
 
 
 @pytest.mark.slow

@@ -11,7 +11,6 @@ from helpers.classes import solve, write_files
 from helpers.example_class import GRANTS_TWICE
 from helpers.seeds import seeds
 
-from raftcore import ControlError
 from raftcore._support.portable_paths import in_order
 from raftcore.cli.main import main
 from raftcore.course import hand_in
@@ -75,12 +74,12 @@ def test_no_file_of_a_student_gets_such_a_name(name, capsys):
     assert not ntpath.isreserved(run_file(name))
 
 
-def test_such_an_assignment_keeps_better_work_and_is_found_in_the_handouts_folder():
+def test_such_an_assignment_keeps_better_work_and_is_found_in_the_handouts_folder(capsys):
     run = solve(Path(), "ada", "Two leaders")
     hand_in("aux", student="ada", challenges=["Two leaders"])
     run.unlink()
-    with pytest.raises(ControlError, match="better work"):
-        hand_in("aux", student="ada", challenges=["Two leaders"])
+    hand_in("aux", student="ada", challenges=["Two leaders"])
+    assert "better work" in capsys.readouterr().out
 
     Path("class/ada/_aux").mkdir(parents=True)
     assert subfolder_for("aux", Path("class/ada")) == Path("class/ada/_aux")

@@ -174,3 +174,16 @@ def test_a_group_gets_the_receipts_points_for_its_name_and_for_the_id_of_a_membe
     students = ", ".join(f'{{ id = "{name}", group = "{it}" }}' for name, it in groups.items())
     points = teachers_points(Path("week.zip"), "ada", TASKS | {"groups": True}, f"[{students}]")
     assert (receipt_points(), points) == (11, 0 if typed_id == "cy" else 11)
+
+
+def test_damaged_work_is_named_on_the_students_page_and_clears_no_published_grade():
+    answer(Path("submitted/ada"), "ada")
+    answer(Path("submitted/bob"), "bob").write_text('{"answers": [')
+    Path("roster.csv").write_text("id,name\nada,Ada\nbob,Bob\n")
+    assignment = f'[[assignments]]\nname = "week"\nquestions = ["{QUESTION}"]'
+    Path("course.toml").write_text(f'roster = "roster.csv"\n{assignment}')
+    assert main(["grade", "submitted", "--course", "course.toml", "--no-isolation"]) == 1
+    page = Path("grades/feedback/bob/index.html").read_text(encoding="utf-8")
+    assert page == Mentions("not graded … predictions.json … be read")
+    rows = Path("grades/upload.csv").read_text(encoding="utf-8-sig").split()
+    assert rows[1:] == ["ada,Ada,1"]

@@ -230,3 +230,7 @@ def test_the_autograder_for_github_grades_the_project_with_the_time_of_the_commi
     assert (result["score"], result["max-score"]) == (0, 40)
     assert result["tests"][-1]["test-name"].startswith("replication: ")
     assert result["datetime"] == "2026-09-01T10:00:00Z"
+    heading, *lines = Path("student/release-body.md").read_text(encoding="utf-8").splitlines()
+    assert heading == "## 0 of 40 points"
+    assert all(line.startswith("    ") for line in lines if line)  # so that it is not markup
+    assert f"    {result['tests'][0]['output'].splitlines()[0]}" in lines

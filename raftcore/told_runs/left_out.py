@@ -25,9 +25,8 @@ def left_out_text(
 ) -> str:
     """A sentence on what is left out before a moment; "" if nothing is worth counting.
 
-    Args:
-        gap: The positions since the previous moment.
-        untold: The positions of the moment itself that have no sentence of their own.
+    `gap` has the positions since the previous moment, and `untold` those of the moment itself that
+    are not selected.
     """
     if purpose is Purpose.STORY:
         ends = gap.start, max(untold, default=gap.stop - 1) + 1

@@ -89,9 +89,11 @@ def test_the_longest_delay_follows_the_shortest_and_a_dial_keeps_both(notebook: 
     notebook.locator(".rl-numbers [data-field=shortest]").fill("120")
     notebook.keyboard.press("Tab")
     expect(longest).to_have_value("120", timeout=LIMIT_MS)
+    open_tab(notebook, "Settings")
     notebook.locator("[aria-label='latency, ms']").fill("30")
     notebook.keyboard.press("Tab")
     expect(notebook.locator(".rl-sentence")).to_contain_text("From now on", timeout=LIMIT_MS)
+    open_tab(notebook, "Links")
     expect(longest).to_have_value("120")
 
 

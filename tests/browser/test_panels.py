@@ -83,6 +83,7 @@ def test_links_are_cut_healed_and_changed_in_the_matrix(lab: Page):
     expect(lost).to_be_hidden()
     expect(lab.locator("[data-matrix=S1-S3]")).to_be_focused()
 
+    open_tab(lab, "Settings")
     timing = lab.get_by_role("group", name="timing of the whole cluster")
     expect(timing).to_contain_text("as §5.6 requires")
     timing.get_by_role("slider", name="latency").fill("100")

@@ -158,7 +158,7 @@ def test_views_that_start_late_get_their_classes_and_layout(page: Page):
     page.evaluate(DELAY_ALL_MODELS)
     try:
         put(page, PLACED_VIEWS)
-        expect(page.locator(".rl-panel > .rl-view")).to_have_count(7, timeout=LIMIT_MS)
+        expect(page.locator(".rl-panel > .rl-view")).to_have_count(8, timeout=LIMIT_MS)
         ring = page.locator(".rl-placed:has(> .rl-ring)")
         expect(ring).to_have_css("width", "321px", timeout=LIMIT_MS)
         expect(page.locator(".rl-panel:visible")).to_have_count(0)

@@ -308,7 +308,7 @@ def step_5_word_for_word(me, request):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, 6, 7])
+@pytest.mark.parametrize("seed", [1, 6, 17])
 def test_literal_step_5_of_append_entries_lowers_the_commit_index_and_is_found(seed):
     rules = Rules(answer_append_entries=step_5_word_for_word)
     assert run_seed(seed, rules, wanted="Monotonic Commit").failure

@@ -108,7 +108,7 @@ function makeDial(name, send, limit) {
     send(fields);
     const isStopped = dial.read({ ...timing, ...fields }) !== input.valueAsNumber;
     setAttributes(limit, { text: isStopped ? (DIAL_LIMITS[name] ?? "") : "" });
-    if (limit.textContent) limit.scrollIntoView({ block: "nearest" });
+    if (limit.textContent) limit.scrollIntoView({ block: "center" });
     showValue(); // Show the old value until the cluster has accepted the new one.
   }
 
@@ -135,7 +135,9 @@ function makeDial(name, send, limit) {
 export function makeDials(send) {
   /** @type {TimingState} */
   let timing;
-  const names = /** @type {(keyof typeof DIAL_FIELDS)[]} */ (Object.keys(DIAL_FIELDS));
+  // The timeouts come first, since a low panel shows only the first few dials.
+  const order = new Set([...TIMEOUT_DIALS, ...Object.keys(DIAL_FIELDS)]);
+  const names = /** @type {(keyof typeof DIAL_FIELDS)[]} */ ([...order]);
   const limit = html("p", { class: "rl-limit", role: "status" });
   const dials = names.map((name) => makeDial(name, send, limit));
   const text = html("p", { role: "status" });

@@ -1,6 +1,7 @@
 // The switches for Raft's extensions. Each changes the run, or asks "what if" in a fork.
 
 import { button, html, setAttributes, setAvailability } from "../../js/nodes.js";
+import { shareTabStop } from "../../js/tab_stop.js";
 import { REFUSALS } from "../ring/menu_texts.js";
 import { EXTENSIONS, SETTINGS, SNAPSHOTS, whatIfTitle } from "./texts.js";
 
@@ -75,10 +76,12 @@ export function makeSwitches(change) {
   const names = /** @type {(keyof typeof EXTENSIONS)[]} */ (Object.keys(EXTENSIONS));
   const switches = names.map((name) => makeSwitch(name, change));
   const node = html("ul", { class: "rl-switches" }, ...switches.map((row) => row.node));
+  const refreshTabStop = shareTabStop(node, "button");
 
   /** @param {SettingsState} state */
   function update(state) {
     for (const row of switches) row.update(state);
+    refreshTabStop();
   }
 
   return { node, update };

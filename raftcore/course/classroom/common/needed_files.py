@@ -72,9 +72,14 @@ def exercise_files(exercise: Exercise, texts: dict[Path, str]) -> ExerciseFiles:
 
 def notebook_of(texts: Mapping[int, str]) -> dict[str, object]:
     """A notebook with these cells of code. Empty ones between them keep their numbers."""
-    empty_cell = {"cell_type": "code", "metadata": {}, "outputs": [], "execution_count": None}
+    code_cell: dict[str, object] = {
+        "cell_type": "code",
+        "metadata": {},
+        "outputs": [],
+        "execution_count": None,
+    }
     numbers = range(1, max(texts) + 1)
-    cells = [empty_cell | {"source": texts.get(number, "")} for number in numbers]
+    cells = [code_cell | {"source": texts.get(number, "")} for number in numbers]
     return {"cells": cells, "metadata": {}, "nbformat": 4, "nbformat_minor": 4}
 
 

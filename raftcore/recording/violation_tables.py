@@ -11,6 +11,7 @@ from raftcore.errors import RuleError
 from raftcore.formats.scenario import Scenario
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import VIOLATIONS, rows_to_frame
+from raftcore.vocabulary.actions import StartWorkload
 from raftcore.vocabulary.commands import may_be_setting_up
 from raftcore.vocabulary.events import Applied, Called, Completed, InvariantChecked, Invoked
 
@@ -28,7 +29,9 @@ def require_recorded_verdicts(rows: EventRows, scenario: Scenario) -> None:
     keys = {event.changed_key for _, event in rows.events(Applied)} - {None}
     keys |= {key for _, call in rows.events(Called) for key, _ in call.changes}
     end_count = len(rows.where(Completed))
-    is_busy = len(rows.where(Invoked)) > end_count
+    # The events don't tell a program that sleeps from one that has ended.
+    has_workload = any(isinstance(action, StartWorkload) for action in scenario.actions)
+    is_busy = has_workload or len(rows.where(Invoked)) > end_count
     if keys and not (is_busy and may_be_setting_up(end_count, len(keys))):
         raise RuleError(f"the invariant {min(names)} was never checked in this run")
 

@@ -34,7 +34,11 @@ def noting_read_files() -> Iterator[dict[str, str]]:
     finally:
         _is_input_by_name.reset(token)
     for name, is_input in opened_files.items():
-        is_data = is_input and is_user_code(name) and not name.endswith(CODE_SUFFIXES)
+        is_data = (
+            is_input
+            and is_user_code(str(Path(name).absolute()))
+            and not name.endswith(CODE_SUFFIXES)
+        )
         if is_data and (digest := file_hash(Path(name))):
             hashes[name] = digest
 
@@ -43,8 +47,7 @@ def file_hash(file: Path) -> str:
     """A hash of the contents; "" if it is not an ordinary file that can be read."""
     try:
         status = file.stat()
-        # The files in /proc, which change all the time, have no size.
-        if not status.st_size or not file.is_file():
+        if not file.is_file() or file.is_relative_to("/proc") or file.is_relative_to("/sys"):
             return ""
         return _hash(file.absolute(), (status.st_size, status.st_mtime_ns, status.st_ctime_ns))
     except OSError:
@@ -68,6 +71,6 @@ def _note_open(event: str, arguments: tuple[Any, ...]) -> None:
         return
     path, _, flags = arguments
     if not isinstance(path, int):
-        name = str(Path(os.fsdecode(path)).absolute())
+        name = os.path.normpath(os.fsdecode(path))
         is_read_only = not flags & (os.O_WRONLY | os.O_RDWR)
         opened_files[name] = opened_files.get(name, True) and is_read_only

@@ -25,7 +25,7 @@ from raftcore._version import __version__
 from raftcore.errors import ConfigError, FileError
 from raftcore.study.parameters import Value
 from raftcore.study.part_files import concat_tables, read_parquet, read_schema, write_parquet
-from raftcore.study.source_hashes import file_part, first_change
+from raftcore.study.source_hashes import FILE, first_change
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row, nan_as_none
 
 ROWS_PER_PART = 65_536
@@ -295,8 +295,7 @@ class ResultTable:
         columns[_POINT] = pa.array([row.job.point for row in rows], pa.int64())
         first_rows = {row.job.point: row for row in reversed(rows) if row.failure is None}
         digests = {self._key(row.job): row.digest for row in first_rows.values()}
-        file_hashes = {path: it for row in reversed(rows) for path, it in row.file_hashes.items()}
-        files = {file_part(path): digest for path, digest in file_hashes.items()}
+        files = {FILE + path: it for row in reversed(rows) for path, it in row.file_hashes.items()}
         metadata = {
             SOURCES: json.dumps({**self._sources, **files}),
             RELEASE: __version__,

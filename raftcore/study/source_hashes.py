@@ -35,14 +35,6 @@ def hash_sources(
     return hashes | _hash_named_values(parameters)
 
 
-def file_part(path: str) -> str:
-    """A file's key among the hashes. It stays the same if the whole current folder is moved."""
-    file = Path(path)
-    if file.is_relative_to(Path.cwd()):
-        file = file.relative_to(Path.cwd())
-    return f"{FILE}{file.as_posix()}"
-
-
 def first_change(stored_hashes: Mapping[str, str], hashes: Mapping[str, str]) -> str | None:
     """The name of a part that differs between a dataset and a campaign, or None."""
     # A file that is not here may be on the machine of a worker. Then only repeated runs tell.

@@ -53,7 +53,7 @@ class Row(Struct, frozen=True):
         scenario: The JSON of a scenario that reproduces the failure.
         warnings: The run's warnings, if it ran in a worker process.
         digest: A hash of the run's scenario, length and totals, which the measures may not show.
-        file_hashes: A hash of each data file that the run has read, by its absolute path.
+        file_hashes: A hash of each data file that the run has read, by the path that it used.
     """
 
     job: Job

@@ -31,3 +31,14 @@ def test_an_outdated_read_is_named_with_the_last_write_of_its_key(seed):
     write = f"SET {key} {values[-1]}"
     assert str(cluster.violations[0]) == Mentions(f"C3's GET {key} returned {old} … C2's {write}")
     assert check(history(cluster)).sentence == Mentions(f"C3 GET {key} -> {old} … C2 {write}")
+
+
+def test_a_write_of_another_key_is_not_called_missed():
+    cluster = Cluster(rules=Rules(answer_read=read_at_once))
+    cluster.client("C1").set("x", 1)
+    old_leader = cluster.leader
+    cluster.isolate(old_leader)
+    cluster.client("C2").set("y", 2)
+    cluster.run_for(1)
+    cluster.submit("GET x", client="C3", through=old_leader).result()
+    assert str(cluster.violations[0]) == Mentions("GET x returned 1 … happened to be up to date")

@@ -63,3 +63,20 @@ def test_a_new_point_is_added_on_its_own_unless_the_stored_runs_now_differ(monke
     monkeypatch.setenv("EXTRA_DELAY", "1")
     with pytest.raises(FileError, match="another program"):
         table(parameters=grid(size=[7]), seeds=2)
+
+
+@pytest.mark.parametrize("texts", [("", "5"), ("5", ""), ("5", "6")])
+def test_a_file_may_be_empty_and_the_current_folder_may_change(texts, tmp_path, monkeypatch):
+    file = tmp_path / "slow_seeds.txt"
+
+    def run_slowly(seed):
+        return Cluster(3, seed, delay_ms=20 if str(seed) in file.read_text().split() else 10)
+
+    with ThreadPoolExecutor(1) as executor:
+        options = {"seeds": 64, "path": tmp_path / "rows", "executor": executor, "on_progress": len}
+        file.write_text(texts[0])
+        campaign(run_slowly, measure, **options)
+        file.write_text(texts[1])
+        monkeypatch.chdir("rows")
+        with pytest.raises(FileError, match=r"the file .*slow_seeds\.txt"):
+            campaign(run_slowly, measure, **options)

@@ -236,15 +236,15 @@ class ClientIntegrity(Invariant):
         allows_stale = is_read(read, ReadMode.STALE, state.config.reads)
         if allows_stale or state.leases.is_exempt(read, request.at_ms):
             return None
-        missed_index = request.answered_index
-        if (change_index := state.reference_kv.last_change(read.key, missed_index)) > index:
-            missed_index = change_index
-        missed = state.committed_entry(missed_index)
-        owner = f"{missed.client_id}'s " if missed.client_id else ""
+        missed_index = state.reference_kv.last_change(read.key, request.answered_index)
+        outcome = f"as of index {index}, in which that key happened to be up to date"
+        if missed_index > index:
+            missed = state.committed_entry(missed_index)
+            owner = f"{missed.client_id}'s " if missed.client_id else ""
+            outcome = f"and missed {owner}{describe_entry(missed)} at index {missed_index}"
         problem = (
-            f"returned {describe_value(event.value)} from an outdated store, and missed "
-            f"{owner}{describe_entry(missed)} at index {missed_index}; a client had seen index "
-            f"{request.answered_index} before the read was sent"
+            f"returned {describe_value(event.value)} from an outdated store, {outcome}; "
+            f"a client had seen index {request.answered_index} before the read was sent"
         )
         return self._wrong_answer(position, event, problem, request.answered_at)
 

@@ -33,7 +33,7 @@ type KeysReadInVain = dict[str, set[str] | None]
 MAX_KEYS_SHOWN = 6
 """How many keys the sentence about a violated invariant quotes."""
 
-EARLY_ADVICE = "Check the key's spelling, or make it return True until the store is set up"
+EARLY_ADVICE = "Check the key's spelling. If that is right, return True until the key exists"
 
 
 def invariants_by_name(invariants: AnyInvariants) -> dict[str, Function]:

@@ -69,7 +69,7 @@ def test_a_program_that_sleeps_is_still_setting_up_but_one_that_only_repeats_its
     cluster.start_workload(open_account, clients=3)
     for _ in range(30):
         cluster.run_for(50)
-        assert not cluster.violations
+        assert_no_violations(cluster)
 
     cluster = Cluster(3, invariants=[money_is_kept])
     cluster.start_workload(write_for_ever, clients=3)

@@ -15,7 +15,8 @@ from raftcore._support.portable_paths import in_order
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.project.project_files import decode_source, is_raft
 from raftcore.course.submissions.definitions import NotFound, find_definition
-from raftcore.course.submissions.source_text import read_submission
+from raftcore.course.submissions.last_graded import whole_code
+from raftcore.course.submissions.source_text import ANSWER_CELL_ID, read_submission
 
 LOADS_FILE = re.compile(r"(?:import|%run)")
 
@@ -29,6 +30,7 @@ class ExerciseFiles(NamedTuple):
         rivals: Other code that the student may have meant, for the receipt.
         problem: Why there is no function to grade, or "".
         cells: For each notebook, the texts of the cells that count, by their numbers.
+        code: The function with all that it needs from these cells or files.
     """
 
     own_files: set[Path]
@@ -36,6 +38,7 @@ class ExerciseFiles(NamedTuple):
     rivals: list[str]
     problem: str = ""
     cells: Mapping[Path, Mapping[int, str]] = {}
+    code: str = ""
 
 
 def notebook_name(exercise: Exercise) -> str:
@@ -67,20 +70,28 @@ def exercise_files(exercise: Exercise, texts: dict[Path, str]) -> ExerciseFiles:
         if cell.number:
             cell_texts[cell.file][cell.number] = cell.text
     rivals = [rival.place for rival in definition.rivals]
-    return ExerciseFiles(own_files, modules, rivals, cells=cell_texts)
+    code = whole_code(definition, exercise)
+    return ExerciseFiles(own_files, modules, rivals, cells=cell_texts, code=code)
 
 
-def notebook_of(texts: Mapping[int, str]) -> dict[str, object]:
-    """A notebook with these cells of code. Empty ones between them keep their numbers."""
-    code_cell: dict[str, object] = {
-        "cell_type": "code",
-        "metadata": {},
-        "outputs": [],
-        "execution_count": None,
-    }
-    numbers = range(1, max(texts) + 1)
-    cells = [code_cell | {"source": texts.get(number, "")} for number in numbers]
-    return {"cells": cells, "metadata": {}, "nbformat": 4, "nbformat_minor": 4}
+def notebook_of(texts: Mapping[int, str], *, is_answer: bool = False) -> bytes:
+    """A notebook with these cells of code. Empty ones between them keep their numbers.
+
+    With `is_answer`, the grader prefers its first cell to code in any other file.
+    """
+    cells = [
+        {
+            "cell_type": "code",
+            "id": ANSWER_CELL_ID if is_answer and number == 1 else f"cell-{number}",
+            "source": texts.get(number, ""),
+            "metadata": {},
+            "outputs": [],
+            "execution_count": None,
+        }
+        for number in range(1, max(texts) + 1)
+    ]
+    notebook = {"cells": cells, "metadata": {}, "nbformat": 4, "nbformat_minor": 5}
+    return json.dumps(notebook, indent=1).encode()
 
 
 def _is_about(exercise: Exercise, file: Path, texts: dict[Path, str]) -> bool:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from raftcore._support.portable_paths import in_order
 from raftcore.course.classroom.common.assignment import Assignment
+from raftcore.course.classroom.common.needed_files import notebook_of
 from raftcore.course.classroom.student.earlier_work import Source, earlier_hand_ins, graded_code
 from raftcore.course.classroom.student.receipt import Survey, Work, title_of
 from raftcore.course.grading.exercises import EXERCISES
@@ -33,7 +34,8 @@ def best_work(
 ) -> BestWork:
     """Look at the `files` in the folder of the ZIP file `path`. `scratch` is an empty folder."""
     own = Survey(path.parent, files, student, Path(mkdtemp(dir=scratch)))
-    choices = {title: _Choice(work, own) for title, work in own.works(assignment)}
+    own_works = dict(own.works(assignment))
+    choices = {title: _Choice(work, own) for title, work in own_works.items()}
     own_contents = own.contents_for(choices)
     for source, tasks in _other_sources(assignment, student, files, path, choices):
         open_tasks = _only(tasks, [title for title, it in choices.items() if not it.work.is_full])
@@ -42,13 +44,20 @@ def best_work(
             for title, work in survey.works(open_tasks):
                 if work.is_better_than(choices[title].work):
                     choices[title] = _Choice(work, survey, source.remark)
-    contents = _joined(choices, own)
-    states = {title: choice.work.state for title, choice in choices.items()}
+    contents = own_contents
+    states = {title: work.state for title, work in own_works.items()}
     if any(choice.survey is not own for choice in choices.values()):
-        # Files from two places may affect each other, and the receipt must have the final points.
+        # Files from two places may affect each other, so the points are those of the joined ones.
+        joined_contents = _joined(choices, own)
         tasks = _only(assignment, [title for title, it in choices.items() if it.work.amount])
-        for title, work in _survey_of(contents, student, scratch).works(tasks):
-            states[title] = f"{work.state} {choices[title].remark}".strip()
+        works = dict(_survey_of(joined_contents, student, scratch).works(tasks))
+        if all(work.amount >= own_works[title].amount for title, work in works.items()):
+            contents = joined_contents
+            for title, work in works.items():
+                has_gained = work.amount > own_works[title].amount
+                states[title] = (
+                    f"{work.state} {choices[title].remark}" if has_gained else work.state
+                )
     lines = [f"{title}: {state}" for title, state in states.items()]
     return BestWork(dict(sorted(contents.items())), lines + own.problems)
 
@@ -97,13 +106,14 @@ def _survey_of(contents: dict[str, bytes], student: str, scratch: Path) -> Surve
 
 def _joined(choices: dict[str, _Choice], own: Survey) -> dict[str, bytes]:
     """The files of all choices. Code keeps its names, by which it is imported."""
-    contents: dict[str, bytes] = {}
-    surveys = dict.fromkeys([own, *(choice.survey for choice in choices.values())])
-    for survey in surveys:
-        titles = [title for title, choice in choices.items() if choice.survey is survey]
-        for name, data in survey.contents_for(titles).items():
+    contents = own.contents_for([title for title, it in choices.items() if it.survey is own])
+    for title, (work, survey, _) in choices.items():
+        for name, data in survey.contents_for([title]).items() if survey is not own else ():
             free_name = PurePosixPath(name)
             while str(free_name) in contents and free_name.suffix in (".json", ".parquet"):
                 free_name = "earlier" / free_name
-            contents[str(free_name)] = data
+            if contents.setdefault(str(free_name), data) != data and work.own_notebook:
+                # Another task needs the other version of this file, so the solution moves out.
+                notebook_name, code = work.own_notebook
+                contents[notebook_name] = notebook_of({1: code}, is_answer=True)
     return contents

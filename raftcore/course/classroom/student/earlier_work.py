@@ -1,6 +1,5 @@
 """Finds a student's work outside the files of their folder, so that `hand_in` can pack the best."""
 
-import json
 import shutil
 import zlib
 from collections.abc import Iterator, Sequence
@@ -63,7 +62,7 @@ def graded_code(exercise: Exercise, graded: LastGraded, files: Sequence[Path]) -
         for file in files
         if file.suffix == ".py" and file.is_relative_to(folder)
     }
-    notebook = json.dumps(notebook_of({1: graded.code}), indent=1).encode()
+    notebook = notebook_of({1: graded.code}, is_answer=True)
     remark = (
         "It is THE CODE THAT YOU LAST GRADED, since the saved notebook gets fewer points. To hand "
         "in the notebook, put that code into its first code cell, save it, and run this again."

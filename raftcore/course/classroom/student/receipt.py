@@ -55,11 +55,13 @@ class Work(NamedTuple):
         state: The receipt's sentences about it.
         amount: Its points. A project has none before the teacher's runs, so there it is its lines.
         max_points: None for the project.
+        own_notebook: For an exercise, the name and the code of a notebook with only its solution.
     """
 
     state: str
     amount: int = 0
     max_points: int | None = None
+    own_notebook: tuple[str, str] | None = None
 
     @property
     def is_full(self) -> bool:
@@ -111,7 +113,7 @@ class Survey:
         contents = self._answers_for(titles)
         for file in set[Path]().union(*(self._needed_files[title] for title in ("", *titles))):
             if cells := self._needed_cells.get(file):
-                contents[self._name(file)] = json.dumps(notebook_of(cells), indent=1).encode()
+                contents[self._name(file)] = notebook_of(cells)
             else:
                 contents[self._name(file)] = packed_contents(file)
         return contents
@@ -246,7 +248,9 @@ class Survey:
                 files.difference_update(others)
                 names = join_with_and(sorted(map(self._name, others)))
                 state += f" NOT PACKED: {names}. Work in {notebook_name(exercise)}."
-            yield title, Work(state, trial.points or 0, no_points(exercise, "").max_points)
+            max_points = no_points(exercise, "").max_points
+            own_notebook = notebook_name(exercise), choice.code
+            yield title, Work(state, trial.points or 0, max_points, own_notebook)
 
     def _copy_code(self, modules: set[Path]) -> list[Path]:
         """Copy the packed notebooks and Python files, and these modules. Returns the copies."""

@@ -26,6 +26,18 @@ OTHER_QUESTION = "How many more servers may crash without stopping commits?"
 TASKS = {"questions": [QUESTION, OTHER_QUESTION], "challenges": [CHALLENGE]}
 NEEDS_FLOOR = RIGHT.replace("request.term ==", "floor(request.term) ==")
 
+ELECTION = """
+def start_election(me: NodeState) -> None:
+    me.current_term += 1
+    me.role = CANDIDATE
+    me.voted_for = me.id
+    me.votes = {me.id}
+    me.reset_election_timer()
+    for voter in me.configuration.all_voters:
+        if voter != me.id:
+            me.send(voter, RequestVote(me.current_term, me.id, me.log.last_index, me.log.last_term))
+"""
+
 KERNEL = """
 import sys
 from IPython import InteractiveShell
@@ -49,7 +61,7 @@ def receipt_points() -> int:
 
 
 def teachers_points(archive: Path, sender: str, tasks: dict, students='[{ id = "ada" }]') -> float:
-    Path("submitted").mkdir()
+    Path("submitted").mkdir(exist_ok=True)
     shutil.copy(archive, f"submitted/{sender}.zip")
     lines = [f"{kind} = {json.dumps(value)}" for kind, value in tasks.items()]
     course = [f"students = {students}", "[[assignments]]", 'name = "week"', *lines]
@@ -174,6 +186,19 @@ def test_a_group_gets_the_receipts_points_for_its_name_and_for_the_id_of_a_membe
     students = ", ".join(f'{{ id = "{name}", group = "{it}" }}' for name, it in groups.items())
     points = teachers_points(Path("week.zip"), "ada", TASKS | {"groups": True}, f"[{students}]")
     assert (receipt_points(), points) == (11, 0 if typed_id == "cy" else 11)
+
+    one_group = f"[{students}]".replace("Team 2", "Team 1")
+    assert teachers_points(Path("week.zip"), "ada", TASKS | {"groups": True}, one_group) == 11
+
+
+@pytest.mark.slow
+def test_two_versions_of_one_notebook_each_keep_their_better_exercise():
+    write_notebook(Path("homework.ipynb"), RIGHT)
+    hand_in("week", student="ada", exercises=["01", "02"])
+    write_notebook(Path("homework.ipynb"), WRONG, ELECTION)
+    hand_in("week", student="ada", exercises=["01", "02"])
+    assert receipt_points() == 40
+    assert teachers_points(Path("week.zip"), "ada", {"exercises": ["01", "02"]}) == 40
 
 
 def test_damaged_work_is_named_on_the_students_page_and_clears_no_published_grade():

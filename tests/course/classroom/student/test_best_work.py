@@ -203,7 +203,8 @@ def test_two_versions_of_one_notebook_each_keep_their_better_exercise():
 
 def test_damaged_work_is_named_on_the_students_page_and_clears_no_published_grade():
     answer(Path("submitted/ada"), "ada")
-    answer(Path("submitted/bob"), "bob").write_text('{"answers": [')
+    damaged_file = answer(Path("submitted/bob"), "bob")
+    damaged_file.write_bytes(damaged_file.read_bytes()[:-50])
     Path("roster.csv").write_text("id,name\nada,Ada\nbob,Bob\n")
     assignment = f'[[assignments]]\nname = "week"\nquestions = ["{QUESTION}"]'
     Path("course.toml").write_text(f'roster = "roster.csv"\n{assignment}')

@@ -152,3 +152,17 @@ def test_hints_tooltips_and_keys_offer_only_what_works(
     assert refusal not in page.inner_text("body")
     page.keyboard.press("c")
     expect(page.locator(".rl-status")).to_contain_text(refusal)
+
+
+def test_on_a_phone_the_sentence_can_be_read_and_its_buttons_tapped(page: Page, tmp_path: Path):
+    cluster = Cluster(seed=2)
+    cluster.client().set("x", 1)
+    to_html(cluster, tmp_path / "run.html")
+    page.set_viewport_size({"width": 390, "height": 760})
+    page.goto((tmp_path / "run.html").as_uri())
+    row = page.locator(".rl-lab-narration")
+    sentence = row.locator(".rl-row-text:visible")
+    expect(sentence).to_be_visible(timeout=LIMIT_MS)
+    assert sentence.bounding_box()["width"] > 200
+    for control in row.locator("button:visible:enabled").all():
+        control.click(trial=True, timeout=LIMIT_MS)

@@ -17,7 +17,7 @@ from raftcore.consensus import NodeState, RaftNode
 from raftcore.course import Report
 
 OTHER_WORDS = {
-    "ClientOperation": {"answered_by", "value"},
+    "ClientOperation": {"answered_by", "outdated_ms", "read_mode", "value"},
     "Cluster": {"regions"},
     "Config": {"heal"},
     "LiveClient": {"client_limit_ms"},

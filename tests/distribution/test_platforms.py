@@ -97,7 +97,9 @@ def has_text_outside_cp1252(node: ast.AST) -> bool:
 
 
 def test_our_text_can_be_printed_to_a_pipe_on_windows():
-    assert not files_with(has_text_outside_cp1252, "raftcore")
+    """Only widgets show the labels with arrows. `tests/wording` checks the sentences that print."""
+    labels = {f"raftcore/texts/{name}.py" for name in ("commands", "events", "messages")}
+    assert files_with(has_text_outside_cp1252, "raftcore") == labels
 
 
 def test_the_readme_and_the_handout_have_the_commands_for_windows(tmp_path: Path, monkeypatch):

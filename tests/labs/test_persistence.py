@@ -28,7 +28,7 @@ def test_an_entry_without_a_sync_survives_only_the_end_of_the_process():
         assert reader.sentence == Mentions("S1 … synced")
         assert ("disk" in reader.sentence) == (button == "Crash"), "Kill leaves it in memory"
         reader.follow("**Restart**")
-        assert reader.sentence == Mentions(f"S1 restarts … up to entry {last_index}")
+        assert reader.sentence == Mentions(f"S1 is restarted … up to entry {last_index}")
         assert reader.view.servers["S1"].log.last_index == last_index
 
 

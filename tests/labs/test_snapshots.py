@@ -26,7 +26,7 @@ def test_a_follower_takes_a_snapshot_alone_and_a_click_shows_what_it_holds():
     reader = Reader(LAB, "**Snapshot**")
     assert "S2" not in reader.leaders
     reader.follow("**Snapshot**")
-    assert reader.sentence == Mentions("S2 … entry 6 … snapshot")
+    assert reader.sentence == Mentions("S2 … snapshot … entry 6")
     reader.follow()
     first, second, third = (row["snapshot"] for row in log_state(reader.view, None)["servers"])
     assert first is third is None

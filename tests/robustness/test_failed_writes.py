@@ -21,7 +21,7 @@ TESTED_HERE = {
     "raftcore/_support/atomic_files.py",
     "raftcore/cli/classroom.py",
     "raftcore/cli/copy_labs.py",
-    "raftcore/course/classroom/student/earlier_zip.py",  # in test_hand_in_folders.py
+    "raftcore/course/classroom/student/earlier_work.py",  # in test_hand_in_folders.py
     "raftcore/course/classroom/student/hand_in.py",
     "raftcore/course/classroom/student/saved_run.py",  # in test_held_files.py
     "raftcore/course/classroom/teacher/handout.py",
@@ -40,6 +40,7 @@ ONLY_OWN_FILES = {
     "raftcore/cli/open_tour.py",
     "raftcore/course/classroom/common/archives.py",
     "raftcore/course/classroom/teacher/class_grading.py",
+    "raftcore/course/classroom/student/best_work.py",
     "raftcore/course/classroom/student/receipt.py",
     "raftcore/course/classroom/student/trial_grading.py",
     "raftcore/course/project/student_file.py",

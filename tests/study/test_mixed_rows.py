@@ -57,8 +57,9 @@ def test_a_change_outside_the_code_is_noticed(source, use, resume, tmp_path, mon
     change_to(3)
     first_rows = start(seeds=10)
     change_to(4)
+    cause = "the file" if source == "file" else r"seed \d+"
     for count in 10, 12:
-        with pytest.raises(FileError, match=r"seed \d+.*new path"):
+        with pytest.raises(FileError, match=rf"{cause}.*new path"):
             start(seeds=count)
     assert len(pd.read_parquet(tmp_path / "rows")) == 30
     change_to(3)
@@ -135,11 +136,10 @@ def test_a_warning_advises_only_what_is_missing(measure, settings, advice, needl
     assert needless_advice not in text
 
 
-def test_rows_that_cannot_be_repeated_get_no_new_ones(resume):
+def test_a_point_that_was_added_on_its_own_is_kept_with_the_others(resume):
     start = partial(resume, lambda seed, size: Cluster(size, seed), lambda _: {"a": 1}, seeds=1)
     start(parameters=grid(size=[1]))
-    with pytest.raises(FileError, match="one of its points"):
-        start(parameters=grid(size=[2]))
+    assert len(start(parameters=grid(size=[2]))) == 1
     assert len(start(parameters=grid(size=[1, 2]))) == 2
 
 

@@ -1,5 +1,6 @@
 """A campaign keeps what it takes to understand a failure, or a refusal to resume."""
 
+import os
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -25,20 +26,16 @@ def test_a_run_with_a_violation_keeps_its_scenario():
     assert table["scenario"].notna().all()
 
 
-def test_a_refusal_to_resume_names_the_measure_and_both_values(tmp_path):
-    weight_file = tmp_path / "weight.txt"
-    name = str(weight_file)
-
+def test_a_refusal_to_resume_names_the_measure_and_both_values(tmp_path, monkeypatch):
     def run(seed):
         return Cluster(seed=seed)
 
     def measure(_cluster):
-        with open(name, encoding="utf-8") as file:  # noqa: PTH123  the campaign sees only the name
-            return {"weight": int(file.read())}
+        return {"weight": int(os.environ["WEIGHT"])}  # the campaign sees only the name
 
     with ThreadPoolExecutor(1) as executor:
-        weight_file.write_text("41", encoding="utf-8")
+        monkeypatch.setenv("WEIGHT", "41")
         campaign(run, measure, seeds=2, path=tmp_path / "runs", executor=executor)
-        weight_file.write_text("42", encoding="utf-8")
+        monkeypatch.setenv("WEIGHT", "42")
         with pytest.raises(FileError, match=r"weight.*42.*41"):
             campaign(run, measure, seeds=2, path=tmp_path / "runs", executor=executor)

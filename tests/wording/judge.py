@@ -29,6 +29,10 @@ LABEL = re.compile(
 )
 
 
+def is_printable_on_windows(text: str) -> bool:
+    return text.encode("cp1252", "replace").decode("cp1252") == text
+
+
 class FalseClaim(NamedTuple):
     run: str
     at_ms: float
@@ -48,7 +52,8 @@ class Findings:
         met: How often each kind of claim was checked.
         unread: By its form, an example of each sentence whose reasoning no claim covers, and of
             each sentence about an event that has no claim at all.
-        labels: The texts about events that show a button's label, or brackets within brackets.
+        labels: The texts about events that show a button's label or brackets within brackets, or
+            that can't be printed to a pipe on Windows.
     """
 
     def __init__(self) -> None:
@@ -105,7 +110,7 @@ class Findings:
         unread = [*claims.unread_reasoning(text.text)]
         if text.speaker in ("narration", "story"):
             unread += claims.unread_sentences(text.text)
-            if LABEL.search(text.text):
+            if LABEL.search(text.text) or not is_printable_on_windows(text.text):
                 self.labels.append(f"{run}: {text.text}")
         for sentence in unread:
             form = re.sub(r"S\d+(?:(?:, | and )S\d+)*|\d+", "#", sentence)

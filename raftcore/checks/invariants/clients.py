@@ -237,8 +237,11 @@ class ClientIntegrity(Invariant):
         if allows_stale or state.leases.is_exempt(read, request.at_ms):
             return None
         missed_index = state.reference_kv.last_change(read.key, request.answered_index)
-        outcome = f"as of index {index}, in which that key happened to be up to date"
-        if missed_index > index:
+        outcome = f"as of index {index}"
+        if missed_index <= index:
+            outcome += ", in which that key happened to be up to date"
+        cited_index = missed_index if index < missed_index <= state.committed_index else None
+        if cited_index:
             missed = state.committed_entry(missed_index)
             owner = f"{missed.client_id}'s " if missed.client_id else ""
             outcome = f"and missed {owner}{describe_entry(missed)} at index {missed_index}"
@@ -246,7 +249,8 @@ class ClientIntegrity(Invariant):
             f"returned {describe_value(event.value)} from an outdated store, {outcome}; "
             f"a client had seen index {request.answered_index} before the read was sent"
         )
-        return self._wrong_answer(position, event, problem, request.answered_at)
+        answered_at = request.answered_at
+        return self._wrong_answer(position, event, problem, answered_at, cited_index=cited_index)
 
     def _wrong_answer(
         self,

@@ -185,10 +185,10 @@ def test_an_answer_must_come_from_the_commands_own_committed_entry() -> None:
     trace.complete(7, Set("x", "2"), 3)
     trace.complete(2, Set("x", "2"), 0)
     assert found(trace) == [
-        Mentions("C1 … command 2 … index 9 … not committed"),
-        Mentions("C1 … command 2 … index 2 … command 1 of C1, SET x 1 … committed"),
-        Mentions("C1 … command 7 … answered … never sent"),
-        Mentions("C1 … command 2 … answered … committed"),
+        Mentions("C1's SET x 2 … index 9 … not committed"),
+        Mentions("C1's SET x 2 … index 2 … command 1 of C1, SET x 1 … committed"),
+        Mentions("C1's SET … answered … never sent"),
+        Mentions("C1's SET x 2 … answered … committed"),
     ]
 
 
@@ -211,7 +211,7 @@ def compared(
 def test_a_repeated_command_is_found_by_its_answer() -> None:
     trace = compared(2, ("x", "3"), (None, None))
     trace.emit(ev.Completed, "C1", 3, CAS, False, "3", 5, 2, 1.0)
-    assert found(trace) == [Mentions("C1 … command 3 … failure … 3 … index 4 … success … 3")]
+    assert found(trace) == [Mentions("C1's CAS x 2 3 … failure … 3 … index 4 … success … 3")]
 
 
 def test_without_sessions_a_retry_has_an_answer_of_its_own() -> None:
@@ -223,7 +223,7 @@ def test_without_sessions_a_retry_has_an_answer_of_its_own() -> None:
 def test_a_wrong_failure_is_found() -> None:
     trace = written()
     trace.emit(ev.Completed, "C1", 2, Set("x", "2"), False, None, 3, 1, 1.0)
-    assert found(trace) == [Mentions("C1 … command 2 … failure … index 3 … success")]
+    assert found(trace) == [Mentions("C1's SET x 2 … failure … index 3 … success")]
 
 
 def test_the_answer_to_an_append_is_the_new_value() -> None:
@@ -234,13 +234,13 @@ def test_the_answer_to_an_append_is_the_new_value() -> None:
     trace.complete(2, append, 3, "ab")
     assert trace.violated == []
     trace.complete(2, append, 3, "b")
-    assert found(trace) == [Mentions("C1 … command 2 … success … b … index 3 … success … ab")]
+    assert found(trace) == [Mentions("C1's APPEND x b … success … b … index 3 … success … ab")]
 
 
 def test_a_wrong_success_is_found() -> None:
     trace = compared(1, (None, None))
     trace.emit(ev.Completed, "C1", 3, CAS, True, "3", 4, 1, 1.0)
-    assert found(trace) == [Mentions("C1 … command 3 … success … 3 … index 4 … failure … 2")]
+    assert found(trace) == [Mentions("C1's CAS x 2 3 … success … 3 … index 4 … failure … 2")]
 
 
 def test_the_right_answers_are_accepted() -> None:
@@ -267,7 +267,7 @@ def test_a_command_that_wrongly_changes_nothing_is_found(
     trace.emit(ev.Applied, "S1", 3, None, None)
     trace.emit(ev.Completed, "C1", 2, command, ok, value, 3, 1, 1.0)
     assert found(trace) == [
-        Mentions(f"C1 … command 2 … {answer} … wrongly changed nothing … index 3")
+        Mentions(f"C1's {command.verb.name} x … {answer} … wrongly changed nothing … index 3")
     ]
 
 
@@ -283,7 +283,7 @@ def test_a_repeated_compare_and_set_is_found_in_a_cluster() -> None:
     cluster.set_link("S1", "C1", up=True)
     cluster.run_for(2_000)
     assert [violation.sentence for violation in cluster.violations] == [
-        Mentions("C1 … command 2 … failure … 2 … index 4 … success … 2")
+        Mentions("C1's CAS x 1 2 … failure … 2 … index 4 … success … 2")
     ]
 
 
@@ -298,7 +298,7 @@ def test_a_read_with_a_wrong_value_is_found(mode: ReadMode) -> None:
     trace = written()
     trace.invoke(3, Get("x", mode))
     trace.complete(3, Get("x", mode), 3, "1")
-    assert found(trace) == [Mentions("C1 … command 3 … 1 … index 3 … x … 2")]
+    assert found(trace) == [Mentions("C1's GET x … 1 … index 3 … x … 2")]
 
 
 @pytest.mark.parametrize("mode", [ReadMode.READ_INDEX, ReadMode.LEASE])
@@ -312,7 +312,7 @@ def test_a_stale_read_is_found(mode: ReadMode) -> None:
     trace.invoke(1, Get("x", mode), client="C2")
     trace.complete(1, Get("x", mode), 2, "1", client="C2")
     (violation,) = trace.violations
-    assert violation.sentence == Mentions("C2 … command 1 … index 2 … index 3 … before … read")
+    assert violation.sentence == Mentions("C2's GET x … 1 … SET x 2 … index 3 … before … read")
     assert answered == violation.evidence[0]
 
 

@@ -153,7 +153,7 @@ def test_an_equal_command_of_another_client_is_no_answer() -> None:
         trace.complete(1, Set("x", "1"), 2, client=client)
     (violation,) = trace.found("Client Integrity")
     assert violation.sentence == Mentions(
-        "C1 … command 1 … index 2 … command 1 of C2, SET x 1 … committed"
+        "C1's SET x 1 … index 2 … command 1 of C2, SET x 1 … committed"
     )
 
 

@@ -86,12 +86,12 @@ def test_a_yes_comes_with_a_run(logs: list, given: dict):
 
 def test_figure_8_has_the_leaders_of_the_paper_and_few_faults():
     answer = can_arise(FIGURE_8_C, term=4, leader="S1")
-    _, *paragraphs = re.split(r"\n(?=Term)", answer.text)
+    _, *paragraphs = re.split(r"\n(?=S\d leads)", answer.text)
     assert [" ".join(paragraph.split()) for paragraph in paragraphs] == [
-        Mentions('Term 1 … all have "1"'),
-        Mentions('Term 2: S1 … "1 2"'),
-        Mentions('Term 3: S5 … S5 has "1 3"'),
-        Mentions('Term 4: S1 … "1 2 4"'),
+        Mentions('leads term 1 … all have "1"'),
+        Mentions('S1 leads term 2 … "1 2"'),
+        Mentions('S5 leads term 3 … S5 has "1 3"'),
+        Mentions('S1 leads term 4 … "1 2 4"'),
     ]
     faults = [it for it in answer.cluster.scenario.actions if isinstance(it, Crash | Partition)]
     assert len(faults) <= 4

@@ -249,7 +249,9 @@ def test_a_harmless_first_departure_is_followed_by_the_one_that_does_the_harm():
 def test_the_answer_is_the_same_each_time_and_shows_the_votes():
     answer = what_breaks(rules_of(QUICK_CHANGE))
     assert repr(answer) == answer_for(QUICK_CHANGE).text
-    assert words_of(answer) == Mentions("Unsafe … 3 servers … Term 1 … Term 1 … has also voted for")
+    assert words_of(answer) == Mentions(
+        "Unsafe … 3 servers … leads term 1 … although it has voted for … leads term 1"
+    )
     assert terms_with_two_leaders(replay(QUICK_CHANGE)) == [1]
     assert len(answer.cluster.server_ids) == 3
     assert not answer.cluster.config.client_sessions

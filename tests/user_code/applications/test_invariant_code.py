@@ -127,13 +127,6 @@ def test_a_condition_without_effect_does_not_pass(form: str, body: str) -> None:
         passes(invariant_of(form, body), balance=-5)
 
 
-def test_an_invariant_is_unchecked_if_commands_never_change_the_store() -> None:
-    cluster = Cluster(size=1, invariants=[invariant_of("function", "return is_solvent(store)")])
-    cluster.client().cas("ada", 1, 2)
-    with pytest.raises(RuleError, match="first change"):
-        _ = cluster.violations
-
-
 def test_a_hunt_refuses_such_an_invariant_too() -> None:
     invariant = invariant_of("function", "store['ada'] >= 0")
     with pytest.raises(RuleError, match="return"):

@@ -79,7 +79,7 @@ def notebook_of(texts: Mapping[int, str], *, is_answer: bool = False) -> bytes:
 
     With `is_answer`, the grader prefers its first cell to code in any other file.
     """
-    cells = [
+    cells: list[dict[str, object]] = [
         {
             "cell_type": "code",
             "id": ANSWER_CELL_ID if is_answer and number == 1 else f"cell-{number}",

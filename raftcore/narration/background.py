@@ -153,7 +153,8 @@ def _slow_confirmations(commit: Committed, context: EventContext) -> Iterator[st
     delays = {link.delay_ms for link in view.links.values()} - {view.config.healthy_link.delay_ms}
     disks = (server.disk for server in view.servers.values() if server.disk)
     has_slow_disk = any(disk.sync_ms > view.config.sync_ms for disk in disks)
-    if not commit.confirmations or not (delays or has_slow_disk):
+    voters = commit.confirmations.counted_voters if commit.confirmations else ()
+    if not voters or not (delays or has_slow_disk):
         return
     leader = commit.step.server
     index = commit.indexes[-1]
@@ -162,9 +163,8 @@ def _slow_confirmations(commit: Committed, context: EventContext) -> Iterator[st
         if not isinstance(event, events.EntriesAppended):
             continue
         if event.server == leader and event.first_index <= index:
-            voters = join_with_and(commit.confirmations.counted_voters)
             took_ms = context.moment.trace[context.position].at_ms - event.at_ms
-            yield f"With the copies on {voters}, that has taken {took_ms:,.0f} ms."
+            yield f"With the copies on {join_with_and(voters)}, that has taken {took_ms:,.0f} ms."
             return
 
 

@@ -35,6 +35,7 @@ ACTIONS = {
     r"The leader is asked to change the voters": "ChangeMembership",
     r"The leader is asked to (?:transfer|hand)": "TransferLeadership",
     r"The network has changed on|From now on, messages": "SetLink",
+    r"'s [^.]* to [SC]\d+ is delayed by": "DelayMessage",
     r"'s [^.]* to [SC]\d+ is held": "HoldMessage",
     r"'s [^.]* to [SC]\d+ is sent a second time": "DuplicateMessage",
 }
@@ -108,9 +109,10 @@ def cannot_get_confirmations(scene: Scene) -> None:
 
 @claim("<S> has appended this (joint )?configuration as entry <N>, and uses it at once")
 def appends_a_configuration(scene: Scene, name: str, joint: str | None, index: int) -> None:
-    appends = [it for _, it in scene.events(ev.EntriesAppended, name) if it.first_index == index]
-    need(appends, "it appends no such entry")
-    need(bool(appends[0].entries[0].command.next_voters) == bool(joint), "it is another kind")
+    appends = [it for _, it in scene.events(ev.EntriesAppended, name)]
+    entries = {at: entry for it in appends for at, entry in enumerate(it.entries, it.first_index)}
+    need(index in entries, "it appends no such entry")
+    need(bool(entries[index].command.next_voters) == bool(joint), "it is another kind")
 
 
 @claim("Without a majority, its term stays at <N>")

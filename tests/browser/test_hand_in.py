@@ -1,4 +1,4 @@
-"""A fix that was graded but not saved is never left out of the ZIP file in silence."""
+"""A fix that was graded but not saved is in the ZIP file, and the receipt says so."""
 
 from helpers.votes import RIGHT, WRONG
 from playwright.sync_api import Page, expect
@@ -11,7 +11,7 @@ GRADE = "from raftcore.course import grade\ngrade(answer_request_vote=answer_req
 HAND_IN = 'from raftcore.course import hand_in\nhand_in("week", student="ada", exercises=["01"])'
 
 
-def test_the_last_cell_stops_until_the_graded_fix_is_saved(notebook: Page, jupyter: Jupyter):
+def test_the_last_cell_packs_the_graded_fix_until_it_is_saved(notebook: Page, jupyter: Jupyter):
     def save(text: str) -> None:
         notebook.evaluate("window.jupyterapp.commands.execute('docmanager:save')")
         wait_until(notebook, lambda: text in (jupyter.folder / SHARED).read_text(encoding="utf-8"))
@@ -24,10 +24,12 @@ def test_the_last_cell_stops_until_the_graded_fix_is_saved(notebook: Page, jupyt
     notebook.evaluate(PUT_CELLS, [RIGHT, HAND_IN])
 
     run_cell(notebook, "hand_in")
-    expect(outputs.get_by_text("save it with Ctrl + S")).to_be_visible(timeout=LIMIT_MS)
-    assert not (jupyter.folder / "week.zip").exists()
+    receipt = outputs.get_by_text("Exercise 01: graded, 20 of 20")
+    expect(receipt).to_contain_text("THE CODE THAT YOU LAST GRADED", timeout=LIMIT_MS)
+    (jupyter.folder / "week.zip").unlink()
 
     save("and not behind")
     run_cell(notebook, "hand_in")
-    expect(outputs.get_by_text("Exercise 01: graded, 20 of 20")).to_be_visible(timeout=LIMIT_MS)
+    expect(receipt).to_contain_text(f"of {SHARED}", timeout=LIMIT_MS)
+    expect(receipt).not_to_contain_text("LAST GRADED")
     (jupyter.folder / "week.zip").unlink()

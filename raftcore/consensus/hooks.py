@@ -259,7 +259,7 @@ def _advance_change(node: HookedNode) -> None:
         node.advance_commit()
 
 
-# ---- leader stickiness (thesis 4.2.3) and pre-vote (thesis 9.6)
+# ---- the leader guard (thesis 4.2.3) and pre-vote (thesis 9.6)
 
 
 def stays_with_leader(node: HookedNode, request: RequestVote | PreVote, term: Term) -> bool:

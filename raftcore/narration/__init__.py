@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby, islice
 from typing import Any
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from raftcore.facts.outcomes import deletion_at
@@ -237,7 +238,8 @@ def _action_text(action: Action) -> str:
         case Partition():
             return "a new partition began"
         case SetLink():
-            return f"the link from {action.source} to {action.target} changed"
+            verbs = {True: "was restored", False: "was cut", UNSET: "changed"}
+            return f"the link from {action.source} to {action.target} {verbs[action.up]}"
     return action.past_label() or action.describe()
 
 

@@ -410,7 +410,14 @@ def _sent_after_sync(
                 text = f"{name} has stored entry {index}, and sends it to {receivers}.{needs} §5.3"
                 return Narration(text, (name,), entry=index)
         case AppendEntriesReply(success=True, match_index=index) if index in new_indexes:
-            text = f"{name} has stored entry {index}, and tells {send_event.target}. §5.3"
+            text = f"{name} has stored entry {index}, and tells {send_event.target}."
+            applied = range(server.last_applied + 1, context.after.servers[name].last_applied + 1)
+            if applied:  # They were committed already, and waited for the disk.
+                repeats = context.moment.repeats(name, applied[0], applied[-1])
+                text += (
+                    f" Now it {application_text(_indexes_text(applied), len(applied), repeats)}."
+                )
+            text += " §5.3"
             return Narration(text, (name, send_event.target), send_event.id, index)
     return None
 

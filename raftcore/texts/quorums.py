@@ -47,7 +47,7 @@ def needs_wordings(needs: list[int]) -> list[str]:
     """How many confirmations each group of voters lacks. A joint configuration has two (§6).
 
     >>> needs_wordings([1])[0], needs_wordings([0, 2])[0]
-    ('needs 1 more confirmation', 'needs 2 more of the new voters')
+    ('needs 1 more confirmation', 'needs 2 more of the new voters to confirm it')
     """
     if not any(needs):
         return ["confirmed, not yet committed", "pending", "…"]
@@ -57,9 +57,11 @@ def needs_wordings(needs: list[int]) -> list[str]:
         return [f"needs {count} more {noun}", f"needs {count} more", f"{count} more"]
     lacking = [(count, age) for count, age in zip(needs, ("old", "new"), strict=True) if count]
     sentence = " and ".join(f"{count} more of the {age}" for count, age in lacking)
-    brief = ", ".join(f"{count} more {age}" for count, age in lacking)
+    brief = ", ".join(f"{count} {age}" for count, age in lacking)
     counts = "+".join(str(count) for count, _ in lacking)
-    return [f"needs {sentence} voters", f"needs {brief}", f"needs {counts} more", f"{counts} more"]
+    # The ring counts the leader's supporters in the same two groups, so say what is counted here.
+    confirm = [f"{brief} must confirm", f"{counts} to confirm", f"{counts} more"]
+    return [f"needs {sentence} voters to confirm it", *confirm]
 
 
 def shown_configuration(view: ClusterView) -> Configuration:

@@ -132,6 +132,10 @@ def _synced(server: ServerView, event: ev.Synced) -> ServerView:
     if snapshots and not snapshots[-1].synced:
         last_synced = [snapshot for snapshot in snapshots if snapshot.synced][-1:]
         snapshots = (*last_synced, replace(snapshots[-1], synced=True))
+    if server.disk and server.disk.loses_writes and event.last_index > server.synced_index:
+        first_index = server.synced_index + 1
+        unstored_index = min(first_index, server.unstored_index or first_index)
+        server = replace(server, unstored_index=unstored_index)
     return replace(server, synced_index=event.last_index, snapshots=snapshots)
 
 
@@ -331,6 +335,7 @@ def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
         log=server.log,
         saved_log=server.saved_log,
         synced_index=server.synced_index,
+        unstored_index=server.unstored_index,
         snapshots=server.snapshots,
         configuration=server.configuration,
         configuration_index=server.configuration_index,
@@ -373,6 +378,7 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
         log=log,
         # unsynced entries that survived the crash are still unsynced
         synced_index=min(server.synced_index, log.last_index),
+        unstored_index=server.unstored_index if server.killed else None,
         commit_index=base_index,
         last_applied=base_index,
         clock_rate=server.clock_rate,
@@ -416,6 +422,7 @@ def _wiped(server: ServerView, event: ev.Wiped) -> ServerView:
         voted_for=None,
         log=LogView(),
         synced_index=0,
+        unstored_index=None,
         snapshots=(),
         damage="",
         lost_commit_index=0,

@@ -216,3 +216,15 @@ def test_a_line_below_a_name_is_found_unless_a_filled_shape_hides_it(notebook: P
     assert not screen.defects, screen.report()
     disc.evaluate("(node) => { node.style.fill = 'none' }")
     assert "crossed" in [defect.partition(":")[0] for defect in screen.find_defects()]
+
+
+def test_equal_retries_take_one_line(notebook: Page):
+    screen = Screen(notebook)
+    screen.open("stalled commands")
+    screen.check("as it opens", scrolls_logs=True)
+    retries = [line for line in screen.logs_in_view()["lines"] if "retry" in line["note"]]
+    likenesses = {(line["command"], line["note"].partition("retry")[2]) for line in retries}
+    assert len(likenesses) == len(retries)
+    assert {line["command"] for line in retries} == {"SET city Berlin", "SET color green"}
+    assert sum(len(line["indexes"]) for line in retries) >= 10
+    assert not screen.defects, screen.report()

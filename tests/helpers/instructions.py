@@ -90,7 +90,7 @@ CONDITIONS: dict[str, Callable[..., object]] = {
     r"(S\d) deletes (?:an entry|entries)": _has_replaced,
     r"a server deletes entries": lambda it: any(_has_replaced(it, name) for name in it.logs),
     r"entry 2 changes there(?: too)?": lambda it: _has_replaced(it, it.receiver),
-    r"(?:all|the) logs are equal|its log is complete": _are_equal,
+    r"(?:all|the) logs are equal": _are_equal,
     r"the logs of S2 to S5 are equal": lambda it: _are_equal(it, "S2", "S3", "S4", "S5"),
     r"the two logs match": lambda it: _are_equal(it, it.sender, it.receiver),
     r"it has entry 2, but not entry 3": lambda it: len(it.logs[it.receiver].split()) == 2,
@@ -100,7 +100,7 @@ CONDITIONS: dict[str, Callable[..., object]] = {
     r"a check fails": _says("is violated"),
     r"the change is complete": _says("is complete"),
     r"a follower applies it": _says("learns from .* applies"),
-    r"an answer is lost": _says("is lost"),
+    r"(?:an|the) answer is lost": _says("is lost"),
     r"(C\d) tries another server": _says("{} .* tries"),
     r"(S\d) becomes a candidate": _says("{}.* becomes a candidate"),
     r"S1 sends (S\d) something other than entries": _says("{} needs .* snapshot"),
@@ -264,6 +264,8 @@ class Reader(Student):
         match button:
             case "Heal":
                 self.click("Heal")
+            case "Reveal":
+                self.click("CoverFates", is_covered=False)
             case "Why no majority?":
                 self.click("AskAboutLeader")
             case "What if":

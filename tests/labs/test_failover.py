@@ -81,6 +81,11 @@ def test_the_client_hardly_notices_a_transfer(capsys):
     assert transfer == pytest.approx(170, abs=5)
 
 
+def test_the_steps_tell_the_transfer():
+    sentences = Reader(LAB, "click **›** until `C1` has its *ok*.\n").follow()
+    assert " ".join(sentences) == Mentions("S1 … candidate … S1 … leads term 2 … answers C1")
+
+
 def test_after_a_transfer_a_follower_names_the_new_leader():
     sent = [event for event in cluster_of(LAB, 3).trace if isinstance(event, MessageSent)]
     replies = [
@@ -102,7 +107,8 @@ def test_a_command_takes_60_ms_and_a_transfer_half_as_long_as_a_crash(capsys):
 @on_any_machine
 def test_a_repeated_command_is_carried_out_twice_only_without_sessions(slice_ms: float):
     reader = Reader(LAB, "The lab stops by itself", slice_ms)
-    assert reader.values("x") == ["ab", None, "ab", "ab", "ab"]
+    assert "ab" not in reader.values("x")
+    assert reader.follow("is lost")[-1] == Mentions("answer … C1 … is lost")
     assert reader.follow("by itself") == [Mentions("Client Integrity … APPEND x b … twice")]
     assert reader.leaders == {"S4": 2}
     assert reader.values("x") == ["ab", None, "ab", "abb", "ab"]
@@ -133,10 +139,12 @@ def test_a_restarted_server_has_its_log_and_an_empty_store():
 
 
 def test_the_steps_tell_how_a_restarted_server_catches_up():
-    reader = Reader(LAB, "until its log is complete")
+    reader = Reader(LAB, "has the values")
     reader.follow("**Restart**")
     assert (reader.logs["S5"], reader.values("x")[4]) == ("1 1", None)
-    assert " ".join(reader.follow()) == Mentions("S5 refuses … lacks … S5 … 3–5 … committed")
+    assert " ".join(reader.follow()) == Mentions(
+        "S5 refuses … lacks … S5 … 3–5 … committed … applies entries 1–5"
+    )
     assert reader.values("x") == ["4"] * 5
 
 

@@ -5,6 +5,7 @@ import re
 from html import escape, unescape
 from importlib import import_module
 from pathlib import Path
+from tempfile import NamedTemporaryFile
 from urllib.parse import unquote, urlsplit
 
 import pytest
@@ -13,7 +14,9 @@ from playwright.sync_api import Page, expect
 
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS
-from tools.site.paths import ROOT, SITE
+from raftcore.cluster.api.shared_run import SharedRun
+from tools.site.paths import ROOT, SITE, tracked
+from widgets import figure_8, raft_in_five_minutes
 
 PATIENT = {"timeout": 60_000}
 
@@ -68,6 +71,34 @@ def test_a_visitor_goes_from_the_front_page_to_a_lab_and_searches_the_api(visit)
     for address in ("labs/01_elections.html", "docs/use/data.html", ""):
         page.goto(address)
         assert fits_the_window(page), address
+
+
+@pytest.mark.parametrize("heading", ["run.elections", "run.operations"])
+def test_the_search_puts_a_matching_heading_first(visit, heading: str):
+    page = visit("about:blank")
+    errors = []
+    page.on("pageerror", lambda error: errors.append(error.message))
+    page.goto(f"search.html?q={heading}")
+    expect(page.get_by_text("Search finished")).to_be_visible(**PATIENT)
+    page.wait_for_load_state("networkidle")
+    expect(page.locator("ul.search li > a").first).to_contain_text(heading)
+    assert errors == []
+
+
+def test_only_files_that_git_tracks_are_published():
+    with NamedTemporaryFile(dir=ROOT, suffix=".md") as notes:
+        files = tracked("*.md")
+        assert Path(notes.name) not in files
+    assert ROOT / "README.md" in files
+    assert {file.parent for file in files} == {ROOT}
+
+
+def test_the_links_of_a_story_hide_what_its_steps_hide():
+    for name, story in (("index.html", raft_in_five_minutes()), ("figure-8.html", figure_8())):
+        page = (SITE / name).read_text(encoding="utf-8")
+        links = re.findall(r'"link":"(lab/#[^"]+)"', page)
+        hidden = [SharedRun.read(link).hide_fates for link in links]
+        assert hidden == [step.hide_fates for step in story.steps]
 
 
 def test_each_link_leads_to_a_file_of_the_site_and_nothing_is_loaded_from_elsewhere():

@@ -1,7 +1,9 @@
-"""The lab as a page. Only the first test starts Python."""
+"""The lab as a page. Only the first two tests start Python."""
 
+import re
 from collections.abc import Callable
 
+import pytest
 from browser.lab_page import button, clock_ms, leader, open_tab, server
 from helpers.importing_link import importing_link
 from playwright.sync_api import Page, Route, expect
@@ -71,6 +73,30 @@ def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
     page.evaluate("(fragment) => { location.hash = fragment; }", importing_link())
     shows(page, "#problem", "no attribute 'missing'")
     assert any("python_stdlib" in url for url in fetched)
+
+
+@pytest.mark.slow
+def test_on_a_phone_a_question_keeps_its_answer_and_the_sentence_can_be_read(visit):
+    page = visit("figure-8.html#4", viewport={"width": 390, "height": 800}, has_touch=True)
+    page.get_by_text("Open the whole lab").tap()
+    shows(page, "#caption-text", "May S1 commit it?")
+    page.locator("body[data-phase=live]:not(.opening)").wait_for(timeout=START_MS)
+    expect(page.locator(".rl-log")).to_contain_text("Paris")
+    expect(page.locator(".rl-log")).not_to_contain_text(re.compile("old term|overwrite"))
+    button(page, "reveal").tap()
+    expect(page.locator(".rl-log")).to_contain_text("overwrite", timeout=LIMIT_MS)
+
+    page.get_by_label("challenge", exact=True).select_option("Chosen leader")
+    page.get_by_label("challenge", exact=True).select_option("")
+    shows(page, ".rl-caption", "Raft keeps")
+    for name in ("pause", "step", "narration-on"):
+        button(page, name).tap()
+    row = page.locator(".rl-lab-narration")
+    sentence = row.locator(".rl-row-text:visible")
+    expect(sentence).to_be_visible(timeout=LIMIT_MS)
+    assert sentence.bounding_box()["width"] > 150
+    for control in row.locator("button:visible:enabled").all():
+        control.tap(trial=True, timeout=LIMIT_MS)
 
 
 def test_the_run_is_in_sight_in_each_size_and_a_failed_download_gets_a_sentence(visit):

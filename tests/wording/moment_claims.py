@@ -622,6 +622,12 @@ def applies(scene: Scene) -> None:
     scene.state(scene.subject, lambda it: it.applied >= scene.index, "it has not applied that")
 
 
+@claim("Now it (?:applies|skips) <ENTRIES>")
+def applies_after_its_sync(scene: Scene, span: range) -> None:
+    applied = [event.index for _, event in scene.events(ev.Applied, scene.subject)]
+    need(applied == list(span), f"it applies {applied}")
+
+
 @claim("<S> needs entry <N>, which is gone from <S>'s log\\. So ")
 def needs_a_compacted_entry(scene: Scene, _follower: str, index: int, leader: str) -> None:
     snapshots = [

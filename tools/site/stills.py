@@ -7,10 +7,12 @@ from contextlib import suppress
 
 from IPython.core.interactiveshell import InteractiveShell
 from IPython.display import display
+from msgspec.structs import replace
 
 from raftcore import Cluster, ControlError, RuleError
 from widgets import Lab, LivePlot
 from widgets.page.html_export import page_html
+from widgets.play.player import Player
 from widgets.play.run_adapter import adapt_run
 
 STILL = "application/vnd.raft-lab.still+json"
@@ -38,7 +40,9 @@ def load_ipython_extension(shell: InteractiveShell) -> None:
 def _way_in(lab: Lab) -> dict[str, str]:
     run = lab.run
     try:
-        return {"fragment": adapt_run(run).shared_run(lab.shown_ms).fragment()}
+        shared = adapt_run(run).shared_run(lab.shown_ms)
+        hides_fates = Player.of(run).playhead.view.hides_fates
+        return {"fragment": replace(shared, hide_fates=hides_fates).fragment()}
     except ControlError:  # it has the notebook's own code, or real servers
         if not isinstance(run, Cluster) or adapt_run(run).ending_error:
             return {"replay": page_html(run)}

@@ -3,6 +3,7 @@
 import plotly.graph_objects as go
 from msgspec import Struct
 
+from raftcore.trace.faults import Fault
 from raftcore.trace.leaderships import Leadership
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
@@ -14,11 +15,15 @@ from widgets.views.timeline.drawing import period as span_text
 
 
 class Background(Struct, frozen=True):
-    """Leaders and faults up to `end_ms`. Leaders that overlap in time get separate lanes (rows)."""
+    """Leaders, stopped servers and other faults up to `end_ms`.
+
+    Leaders that overlap in time get separate lanes (rows), and so do stopped servers.
+    """
 
     end_ms: float
     faults: tuple[FaultBand, ...]
     lanes: tuple[tuple[Leadership, ...], ...]
+    stop_lanes: tuple[tuple[Fault, ...], ...]
     trace: Trace
 
     def time_of(self, position: float) -> float:
@@ -29,18 +34,20 @@ class Background(Struct, frozen=True):
 def background_of(run: Run) -> Background:
     series = series_of(run)
     leaderships = [period for server in series.servers.values() for period in server.leaderships]
-    return Background(run.now_ms, tuple(series.faults.bands), _in_lanes(leaderships), run.trace)
+    stops = [stop for server in series.servers.values() for stop in server.stops]
+    bands = tuple(series.faults.bands)
+    return Background(run.now_ms, bands, _in_lanes(leaderships), _in_lanes(stops), run.trace)
 
 
-def _in_lanes(leaderships: list[Leadership]) -> tuple[tuple[Leadership, ...], ...]:
-    """Put each leadership in the first lane that has room for it."""
-    lanes: list[list[Leadership]] = []
-    for leadership in sorted(leaderships, key=lambda period: period.from_ms):
-        free_lane = next((lane for lane in lanes if lane[-1].to_ms <= leadership.from_ms), None)
+def _in_lanes[Period: (Leadership, Fault)](periods: list[Period]) -> tuple[tuple[Period, ...], ...]:
+    """Put each period in the first lane that has room for it."""
+    lanes: list[list[Period]] = []
+    for period in sorted(periods, key=lambda period: period.from_ms):
+        free_lane = next((lane for lane in lanes if lane[-1].to_ms <= period.from_ms), None)
         if free_lane is None:
-            lanes.append([leadership])
+            lanes.append([period])
         else:
-            free_lane.append(leadership)
+            free_lane.append(period)
     return tuple(map(tuple, lanes))
 
 

@@ -30,10 +30,11 @@ from raftcore.texts.commands import command_text
 from raftcore.texts.format import clip
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Get
-from widgets.figure_colours import CLEAR, INK, RED, SOFT
+from widgets.figure_colours import CLEAR, INK, RED
 from widgets.figures.background import Background, background_of, fault_bars
-from widgets.figures.canvas import BAR_LABEL, BARS, TIME_AXIS, Figure, canvas, plain
-from widgets.palette import LIGHT, ON_DEEP, SLATE, term_deep
+from widgets.figures.canvas import BAR_LABEL, BARS, TIME_AXIS, Figure, canvas, fitting_label, plain
+from widgets.palette import LIGHT, ON_DEEP, SLATE, term_deep, translucent
+from widgets.view_data.series import STOPS
 from widgets.views.timeline.drawing import period
 
 PALE_OPACITY = 0.35
@@ -96,7 +97,8 @@ def _shown_operations(
 class _HistoryPlot:
     """Draws one history.
 
-    The rows from the top are the leaders, then the clients in the order of their first operation.
+    The rows from the top are the leaders, the stopped servers, and then the clients in the order of
+    their first operation.
     """
 
     def __init__(
@@ -121,8 +123,7 @@ class _HistoryPlot:
         else:
             self._end_ms = self._time_of(last_position)
         self._begin_ms = self._time_of(visible_operations[0].began) if visible_operations else 0.0
-        # A lane is a row of leaders. There are several if leaders overlap in time.
-        self._lane_count = len(background.lanes)
+        self._lane_count = len(background.lanes) + len(background.stop_lanes)
         clients = dict.fromkeys(operation.client for operation in visible_operations)
         self._row_of = {client: self._lane_count + row for row, client in enumerate(clients)}
         self._row_count = self._lane_count + len(clients)
@@ -135,8 +136,9 @@ class _HistoryPlot:
         traces = [
             *fault_bars(self._background.faults, window, label_span, self._row_count),
             *self._leader_bars(),
+            self._stop_bars(),
             *self._operation_bars(),
-            *self._order_traces(),
+            self._discs(),
         ]
         title = VERDICT_TITLES[self._result.verdict]
         sentence = clip(self._result.sentence, LONGEST_SENTENCE)
@@ -146,11 +148,20 @@ class _HistoryPlot:
         return figure.update_layout(height=height)
 
     def _layout(self) -> dict[str, Any]:
-        names = ["leader" if lane == 0 else "" for lane in range(self._lane_count)]
-        names += map(plain, self._row_of)
+        background = self._background
+        name_at = {row + 0.5: plain(client) for client, row in self._row_of.items()}
+        if background.lanes:
+            name_at[0.5] = "leader"
+        if background.stop_lanes:
+            kinds = {stop.kind for lane in background.stop_lanes for stop in lane}
+            name_at[len(background.lanes) + 0.5] = "stopped" if "pause" in kinds else "down"
+        if background.faults:  # A short band has no room for its label.
+            first, *others = {band.summaries[-1] for band in background.faults}
+            name_at[0.75 * self._top] = "faults" if others else first
+        heights = sorted(name_at)
         rows = {
-            "tickvals": [row + 0.5 for row in range(self._row_count)],
-            "ticktext": names,
+            "tickvals": heights,
+            "ticktext": [name_at[height] for height in heights],
             "range": [self._row_count, self._top],
         }
         return {
@@ -224,6 +235,31 @@ class _HistoryPlot:
             )
         ]
 
+    def _stop_bars(self) -> go.Bar:
+        """A bar for each period in which a server is crashed, halted or paused."""
+        lanes = enumerate(self._background.stop_lanes, len(self._background.lanes))
+        stops = [(lane, stop) for lane, periods in lanes for stop in periods]
+        geometry = self._bar_geometry((stop.from_ms, stop.to_ms) for _, stop in stops)
+        labels = []
+        hovers = []
+        for (_, stop), length_ms in zip(stops, geometry["x"], strict=True):
+            (name,) = stop.names
+            text = f"{name} {STOPS[stop.kind]}"
+            labels.append(fitting_label((text, name), length_ms, self._end_ms - self._begin_ms))
+            hovers.append(f"{text}<br>{period(stop.from_ms, stop.to_ms)}")
+        return go.Bar(
+            name="stops",
+            **geometry,
+            **BAR_LABEL,
+            y=[lane + 0.5 for lane, _ in stops],
+            width=BAR_HEIGHT,
+            text=labels,
+            hovertext=hovers,
+            insidetextfont={"color": INK, "size": 11},
+            # The outline marks even a crash that is followed by a restart at once.
+            marker={"color": translucent(RED, 10), "line": {"color": RED, "width": 1}},
+        )
+
     # ---- operations
 
     def _operation_bars(self) -> list[Any]:
@@ -277,8 +313,8 @@ class _HistoryPlot:
             )
         ]
 
-    def _order_traces(self) -> list[Any]:
-        """The linearization points, and a line through them."""
+    def _discs(self) -> go.Scatter:
+        """The linearization points, which are in order from left to right."""
         visible_operations = set(self._operations)
         order = [
             (number, operation)
@@ -307,19 +343,9 @@ class _HistoryPlot:
             "hovertext": [f"{number}. {self._hover(operation)}" for number, operation in order],
         }
         mode = "markers+text" if has_numbers else "markers"
-        return [
-            go.Scatter(
-                name="order",
-                x=x,
-                y=y,
-                mode="lines",
-                line={"width": 1, "color": SOFT, "dash": "dot"},
-                hoverinfo="skip",
-            ),
-            go.Scatter(
-                name="moments", x=x, y=y, mode=mode, marker=marker, hoverinfo="text", **texts
-            ),
-        ]
+        return go.Scatter(
+            name="moments", x=x, y=y, mode=mode, marker=marker, hoverinfo="text", **texts
+        )
 
     # ---- positions and texts
 

@@ -1,5 +1,5 @@
 // The button in the top right corner of each of the lab's four views. It chooses its view alone, as
-// the menu Views could, and a second click returns to the earlier choice.
+// the menu Views could, and a second click or Escape returns to the earlier choice.
 
 import { VIEWS } from "./arrangement.js";
 import { chooseViews, chosenViews, followGrid } from "./grid.js";
@@ -20,7 +20,20 @@ function toggle(grid, name) {
     return;
   }
   const before = VIEWS.filter((view) => grid.matches(`[data-chosen-before~=${view}]`));
+  setAttributes(grid, { "data-chosen-before": null });
   chooseViews(grid, before.includes(name) ? before : VIEWS);
+}
+
+/**
+ * Escape closes an open menu or answer first, and leaves a view alone that was chosen as the only one.
+ * @param {KeyboardEvent} event @param {HTMLElement} grid @param {ViewName} name
+ */
+function restoreOnEscape(event, grid, name) {
+  if (event.key !== "Escape" || event.defaultPrevented) return;
+  if (grid.closest(".rl-lab")?.querySelector(":popover-open, [data-why]")) return;
+  if (!grid.hasAttribute("data-chosen-before") || `${chosenViews(grid)}` !== name) return;
+  event.preventDefault();
+  toggle(grid, name);
 }
 
 /**
@@ -38,8 +51,12 @@ export function addEnlargeButton(root, moduleName) {
   });
   ignoreRepeats(node);
   keepPlainKeys(node);
+  const listeners = new AbortController();
   const stopFollowing = followGrid(root, (grid) => {
     node.addEventListener("click", () => toggle(grid, name));
+    const lab = /** @type {HTMLElement} */ (grid.closest(".rl-lab"));
+    const { signal } = listeners;
+    lab.addEventListener("keydown", (event) => restoreOnEscape(event, grid, name), { signal });
     if (grid.contains(root)) root.after(node);
     return () => {
       const isAlone = chosenViews(grid).length === 1;
@@ -50,6 +67,7 @@ export function addEnlargeButton(root, moduleName) {
   });
   return () => {
     stopFollowing();
+    listeners.abort();
     node.remove();
   };
 }

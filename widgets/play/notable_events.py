@@ -226,6 +226,8 @@ class _CatchUps(Struct):
     """These servers have refused their leader's entries, and have appended none since."""
     appended: dict[ServerId, events.EntriesAppended] = field(default_factory=dict)
     """For each server, the latest entries that it appended as a follower."""
+    rebuilding: set[ServerId] = field(default_factory=set)
+    """These restarted servers apply their logs once they have synced what they have just got."""
 
     def absorb(self, event: Event, leaders: Container[ServerId]) -> bool:
         """Record an event, and return whether a server catches up in it."""
@@ -238,9 +240,13 @@ class _CatchUps(Struct):
             case events.Committed(server=server):
                 rebuilds_store = server in self.restarted
                 self.restarted.discard(server)
-                return rebuilds_store or self._commits_on_arrival(event)
+                has_new_entries = self._commits_on_arrival(event)
+                if rebuilds_store and has_new_entries:
+                    self.rebuilding.add(server)
+                return rebuilds_store or has_new_entries
             case events.Restarted(server=server):
                 self.restarted.add(server)
+                self.rebuilding.discard(server)
             case events.AppendRefused(server=server) if event.reason is not Reason.STALE_TERM:
                 self.mismatched.add(server)
             case events.SnapshotInstalled(server=server):
@@ -687,6 +693,9 @@ class NotableEvents(TraceReader[_Savepoint]):
                     term = context.leaderships.current[server].term
                     context.followed[server] = _FollowedEntry(index + len(entries) - 1, term)
                 return "copy" if is_client_command else None
+            case events.Synced(server=server) if server in context.catch_ups.rebuilding:
+                context.catch_ups.rebuilding.remove(server)
+                return "progress"
             case events.Synced(server=server, last_index=index):
                 entry = context.followed.get(server)
                 if entry and index >= entry.index:

@@ -68,7 +68,12 @@ def copy_run(player: Player, text_format: str, caption: str) -> None:
     """Offer the selected run up to the moment shown as text: "link", "code" or "test"."""
     moment = player.playhead.moments[0]
     text = share.run_as_text(
-        moment.branch.run, moment.at_ms, text_format, caption, player.challenge_of
+        moment.branch.run,
+        moment.at_ms,
+        text_format,
+        caption,
+        player.challenge_of,
+        hide_fates=bool(player.fates_covered),
     )
     player.clipboard = ClipboardText(text, player.clipboard.number + 1)
 

@@ -20,19 +20,22 @@ def run_as_text(
     text_format: object,
     caption: str = "",
     challenge_of: Callable[[Scenario], str] = lambda _: "",
+    *,
+    hide_fates: bool = False,
 ) -> str:
     """A text that repeats the run up to `at_ms`.
 
     `text_format` is "link" for a URL's fragment, "code" for a notebook cell, or "test" for pytest.
-    A link also carries the caption, and the name of the challenge that `challenge_of` finds for the
-    scenario. Raises ControlError and ConfigError.
+    A link also carries the caption, `hide_fates`, and the name of the challenge that `challenge_of`
+    finds for the scenario. Raises ControlError and ConfigError.
     """
     adapter = adapt_run(run)
     match text_format:
         case "link":
             shared_run = adapter.shared_run(at_ms)
             challenge = challenge_of(shared_run.scenario)
-            return replace(shared_run, caption=caption, challenge=challenge).fragment()
+            link = replace(shared_run, caption=caption, challenge=challenge, hide_fates=hide_fates)
+            return link.fragment()
         case "code":
             return adapter.as_code(at_ms)
         case "test":

@@ -87,7 +87,7 @@ class Cluster(ActionMethods, TimeMethods):
             5, or the servers that `regions` or `logs` names.
         seed: The integer from which all random choices follow.
         config: Timeouts, network delays and Raft's extensions. The default is the paper's Raft;
-            `PRODUCTION` adds pre-vote, check-quorum and leader stickiness.
+            `PRODUCTION` adds pre-vote, check-quorum and the leader guard.
         rules: Replacements for Raft's rules: one `Rules` for all servers, a dict of them by server
             name, or a `Rulebook`.
         trace: Whether to keep the events. False is faster, but leaves no `view`, tables or checks.

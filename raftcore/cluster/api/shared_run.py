@@ -66,6 +66,7 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
         digest: The `run_digest` of the events up to `at_ms`.
         full_checks: Whether the run was made with `checks="full"`.
         challenge: The name of the challenge that the run attempts.
+        hide_fates: Whether the lab opens with its fates hidden, since they answer a question.
     """
 
     scenario: Scenario
@@ -74,6 +75,7 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
     full_checks: bool = False
     caption: str = ""
     challenge: str = ""
+    hide_fates: bool = False
 
     def __post_init__(self) -> None:
         caption: object = self.caption

@@ -43,6 +43,6 @@ def _require_leases(world: SimWorld) -> None:
         return
     raise ConfigError(
         "this cluster has no leases, so a lease read would only be a ReadIndex read. Leases need "
-        "leader stickiness (thesis 6.4.1): start with Cluster(leader_guard=True) or "
+        "the leader guard (thesis 6.4.1): start with Cluster(leader_guard=True) or "
         "Cluster(config=PRODUCTION), call set_config(leader_guard=True), or read in another mode"
     )

@@ -110,7 +110,7 @@ def answer_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
 
 
 def mark_as_transferred(me: NodeState) -> None:
-    """End leader stickiness: the leader asked for this election (thesis 4.2.3).
+    """End the leader guard: the leader asked for this election (thesis 4.2.3).
 
     This server stops refusing votes now. The RequestVotes in its outbox are marked as
     `transferred`, so that the voters do not refuse them either.

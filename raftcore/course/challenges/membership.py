@@ -187,7 +187,7 @@ MEMBERSHIP = (
         name="Removed server",
         goal=(
             "Make a removed server depose {leader}. These servers have neither pre-vote nor "
-            "leader stickiness."
+            "the leader guard."
         ),
         start=lambda seed: cluster_with_leader(seed, size=4, config=Config(check_quorum=True)),
         allowed=(ChangeMembership, Isolate, Partition, SetLink, Heal),

@@ -288,6 +288,7 @@ function readLogLine(line) {
   const [key, value, note] = [...line.children[2].children].map((part) => part.textContent);
   return {
     index: Number(index),
+    indexes: (line.title.split(":")[0] || index).split(", ").map(Number),
     term,
     command: key + value,
     note,
@@ -320,7 +321,9 @@ async function scrollLogs(logs, slider, index) {
   // At the newest entry, unusual entries may cut its line.
   const isAtNewest = () => logs.querySelector("[data-do=follow]").hidden;
   const hasArrived = () =>
-    logs.querySelector(`[data-line="${index}"]${isAtNewest() ? "" : ":not([data-partial])"}`);
+    [...logs.querySelectorAll(`[data-line]${isAtNewest() ? "" : ":not([data-partial])"}`)].some(
+      (line) => readLogLine(line).indexes.includes(index),
+    );
   slider.value = index;
   slider.dispatchEvent(new Event("input"));
   if (!hasArrived()) await paintUntil(hasArrived);
@@ -336,7 +339,7 @@ async function readLogs(logs, scrolls) {
   while (index >= Number(slider.min)) {
     await scrollLogs(logs, slider, index);
     windows.push(readLogWindow(logs));
-    const read = windows.at(-1).lines.map((line) => line.index);
+    const read = windows.at(-1).lines.flatMap((line) => line.indexes);
     do index -= 1;
     while (read.includes(index));
   }
@@ -367,16 +370,15 @@ function readStoreHeadings(stores) {
   }));
 }
 
-/** A cell belongs to the headings above it, unless it names its own servers. */
+/** A cell belongs to the headings above it. */
 function readStoreCell(cell, headings) {
-  const [holders, value] = cell.children;
+  const [value] = cell.children;
   const { left, right } = cell.getBoundingClientRect();
   const isAbove = ({ box }) => hasArea(intersect(box, { ...box.toJSON(), left, right }));
   return {
     value: value.textContent,
     boldText: [...value.querySelectorAll("b")].map((part) => part.textContent).join(""),
     left: Math.round(left),
-    holders: holders.textContent,
     headings: headings
       .filter(isAbove)
       .map(({ text }) => text)

@@ -94,6 +94,18 @@ def long_conflict() -> Cluster:
     return cluster
 
 
+def stalled_commands() -> Cluster:
+    """The leader hears no follower, so two clients repeat their commands in turns."""
+    cluster = twenty_commands(clients=2)
+    cluster.set_config(client_retry_ms=300)
+    for follower in cluster.followers:
+        cluster.set_link(follower, cluster.leader, up=False)
+    cluster.submit("SET city Berlin", client="C1")
+    cluster.submit("SET color green", client="C2")
+    cluster.run_for(3_000)
+    return cluster
+
+
 def readme_partition() -> Cluster:
     """Steps 1 to 4 of the README, while only the minority has Berlin."""
     cluster = Cluster(seed=2)

@@ -201,6 +201,7 @@ GROUPS = {
 }
 SCENES = (
     {"story": Scene(Stage.show_story), "long conflict": _cluster(moments.long_conflict)}
+    | {"stalled commands": _cluster(moments.stalled_commands)}
     | MOMENTS
     | RANDOM_MOMENTS
     | {name: it for group in GROUPS.values() for name, it in group.items()}

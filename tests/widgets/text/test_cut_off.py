@@ -13,7 +13,7 @@ from widgets.text.cluster_status import cluster_status
 from widgets.view_data.series import series_of
 from widgets.view_data.server_faults import server_faults
 from widgets.views.commit_plot.commit_history import BandReader
-from widgets.views.log.logs import cut_off_servers
+from widgets.views.log.logs import partition_labels
 
 
 def with_random_cuts(seed: int) -> Cluster:
@@ -91,4 +91,4 @@ def test_only_voters_decide_which_side_is_cut_off(seed: int):
     for series in (series_of(cluster), BandReader().up_to(cluster.trace, cluster.now_ms)):
         *_, band = series.faults.bands
         cut_off = {fault.server for fault in band.server_faults if "cut off" in fault.labels}
-        assert cut_off == cut_off_servers(cluster.view) == {*removed, rival}
+        assert cut_off == set(partition_labels(cluster.view)) == {*removed, rival}

@@ -40,6 +40,7 @@ toc_object_entries_show_parents = "hide"
 html_theme = "furo"
 html_static_path = ["static"]
 html_css_files = ["site.css"]
+html_search_scorer = str(Path(__file__).with_name("search_scorer.js"))
 html_favicon = "static/icon.svg"
 html_copy_source = html_show_copyright = False
 

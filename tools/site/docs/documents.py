@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 from tools.site.downloads import offer_in
-from tools.site.paths import ROOT
+from tools.site.paths import ROOT, tracked
 
 DOCUMENTS = ("*.md", "docs/**/*.md", "labs/README.md", "tests/transcripts/README.md")
 LANGUAGES = {".py": "python", ".go": "go", ".json": "json", ".toml": "toml", ".yml": "yaml"}
@@ -15,9 +15,8 @@ UNLISTED = "---\norphan: true\nnosearch: true\n---\n"
 
 def write(sources: Path) -> None:
     shutil.copytree(ROOT / "docs" / "pictures", sources / "docs" / "pictures")
-    for pattern in DOCUMENTS:
-        for file in ROOT.glob(pattern):
-            save(sources / file.relative_to(ROOT), file.read_text(encoding="utf-8"))
+    for file in tracked(*DOCUMENTS):
+        save(sources / file.relative_to(ROOT), file.read_text(encoding="utf-8"))
     readme = sources / "README.md"
     save(readme, offer_in(readme.read_text(encoding="utf-8")))
 

@@ -50,7 +50,9 @@ def write(folder: Path) -> None:
 def lab_links(story: Story) -> list[str]:
     """For each step, the address of its moment in the lab."""
     run = adapt_run(story.run)
-    return [
-        f"lab/{replace(run.shared_run(step.at_ms), caption=step.task or step.caption).fragment()}"
-        for step in story.steps
-    ]
+    links = []
+    for step in story.steps:
+        caption = step.task or step.caption
+        shared = replace(run.shared_run(step.at_ms), caption=caption, hide_fates=step.hide_fates)
+        links.append(f"lab/{shared.fragment()}")
+    return links

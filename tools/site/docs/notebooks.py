@@ -11,12 +11,12 @@ from tools.site.docs import outputs
 from tools.site.docs.documents import download_link, save
 from tools.site.docs.execution import execute
 from tools.site.lite import runs_in_browser
-from tools.site.paths import ROOT
+from tools.site.paths import ROOT, tracked
 
 
 def write(sources: Path, html: Path) -> None:
     """Write the pages among the sources, and the files that they load into the built site."""
-    files = [it for it in sorted(LABS.glob("**/*.ipynb")) if ".ipynb_checkpoints" not in it.parts]
+    files = tracked("labs/**/*.ipynb")
     outputs.write_plotly(html)
     with ThreadPoolExecutor(min(os.process_cpu_count() or 1, 4)) as pool:
         for file, notebook in zip(files, pool.map(execute, files), strict=True):

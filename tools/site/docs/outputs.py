@@ -47,7 +47,7 @@ def prepare(notebook: NotebookNode, file: Path, html: Path) -> None:
             elif file.parent.name not in FOR_STUDENTS_TO_SOLVE:
                 results += _results(output)
         cell.outputs = results + stills + figures
-        if is_predicted and cell.outputs and not stills:
+        if is_predicted and (results or figures):
             cell.metadata["tags"] = [*cell.metadata.get("tags", []), "hide-output"]
 
 

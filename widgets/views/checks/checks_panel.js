@@ -33,11 +33,12 @@ class ChecksPanel {
   constructor(root, send) {
     this.send = send;
     this.violations = html("div", { role: "group", "aria-label": "violations" });
+    this.compared = html("div", { role: "status" });
     this.overdue = html("div", { role: "status" });
     this.unchecked = html("div", { role: "group", "aria-label": "unchecked reads" });
     this.properties = html("ul", { "aria-label": "properties" });
     const hint = html("p", { class: "rl-list-note" }, CHECKS.hint);
-    const findings = [this.violations, this.overdue, this.unchecked];
+    const findings = [this.violations, this.compared, this.overdue, this.unchecked];
     this.body = html("div", { class: "rl-list-body" }, ...findings, hint, this.properties);
     root.classList.add("rl-list-panel");
     root.append(this.body);
@@ -45,7 +46,7 @@ class ChecksPanel {
   }
 
   /** @param {ChecksState} state */
-  update({ invariants, history, broken, overdue, unchecked }) {
+  update({ invariants, history, broken, compared, overdue, unchecked }) {
     const invariantRows = invariants.map((invariant) => ({ invariant, key: invariant.name }));
     reconcile(
       this.properties,
@@ -62,6 +63,7 @@ class ChecksPanel {
       (violation) => JSON.stringify(violation),
       (violation) => this.makeViolation(violation),
     );
+    this.updateFinding(this.compared, "rl-violation", compared);
     this.updateFinding(this.overdue, "rl-overdue", overdue);
     this.updateFinding(this.unchecked, "rl-unchecked", unchecked);
   }

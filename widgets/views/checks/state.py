@@ -73,6 +73,7 @@ class ChecksState(TypedDict):
     Attributes:
         history: The verdict on the linearizability of the clients' history.
         broken: The violations to show with their evidence.
+        compared: The first violation of the run that is shown beside this one.
         overdue: A liveness problem, if there is one.
         unchecked: The lease reads that Raft does not guarantee, if there are any.
     """
@@ -80,5 +81,6 @@ class ChecksState(TypedDict):
     invariants: list[InvariantState]
     history: InvariantState
     broken: list[ViolationState]
+    compared: FindingState | None
     overdue: FindingState | None
     unchecked: FindingState | None

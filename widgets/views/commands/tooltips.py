@@ -21,7 +21,7 @@ READ_MODES = {
     ),
 }
 NO_LEASES = (
-    "This cluster refuses it, since leases need leader stickiness. "
+    "This cluster refuses it, since leases need the leader guard. "
     "Use config=PRODUCTION (thesis 6.4.1)."
 )
 # A node is a server that runs another Raft implementation than the built-in one.

@@ -6,6 +6,7 @@
 
 import { RED_FATES, UNUSUAL_KINDS } from "./constants.js";
 import { isBookkeeping, range } from "./log_layout.js";
+import { indexesOf } from "./retries.js";
 import { LOG } from "./texts.js";
 
 /** @import { Line } from "./log_layout.js" */
@@ -51,11 +52,11 @@ export function omissionOf(logLines, lines) {
   const isListed = (/** @type {Line} */ { index, entry }) =>
     lines.some((line) => line.index === index && line.entry === entry);
   const unlisted = unusualLines(logLines, linesInView(logLines)).filter((line) => !isListed(line));
-  const kinds = unlisted.map((line) => unusualKind(logLines, line));
+  const kinds = unlisted.flatMap((line) => indexesOf(line).map(() => unusualKind(logLines, line)));
   if (kinds.length) return LOG.unlistedKind(kinds[0], kinds.lastIndexOf(kinds[0]) + 1);
-  const skipped = lines.flatMap(({ index }, place) =>
-    range(index + 1, lines[place + 1]?.index - 1),
-  );
+  const listed = lines.flatMap(indexesOf);
+  const between = listed.length ? range(Math.min(...listed), Math.max(...listed)) : [];
+  const skipped = between.filter((index) => !listed.includes(index));
   if (!skipped.length) return "";
   const [first, last] = [Math.min(...skipped), Math.max(...skipped)];
   if (last - first >= skipped.length) return LOG.unlistedBetween(skipped.length);
@@ -65,7 +66,8 @@ export function omissionOf(logLines, lines) {
 
 /** The lines of all columns, the newest first. @param {LogLines} logLines */
 function linesInView(logLines) {
-  return logLines.layout.columns.flatMap(({ index }) => logLines.at(index)).reverse();
+  const lines = logLines.layout.columns.flatMap(({ index }) => logLines.at(index));
+  return [...new Set(lines.reverse())];
 }
 
 /** A key of UNUSUAL_KINDS, or "". @param {LogLines} logLines @param {Line} line */
@@ -106,18 +108,18 @@ function unusualGroups(unusual, inView) {
  * @param {LogLines} logLines @param {number} anchor @param {Line[]} inView
  */
 function usualOrder(logLines, anchor, inView) {
-  const { state, listRows } = logLines.layout;
+  const { state, listRows, retries } = logLines.layout;
   const writes = new Set(inView.filter(isWrite).map(({ index }) => index));
   const isPreferred = (/** @type {number} */ index) =>
     writes.has(index) || (writes.has(index - 1) && (writes.has(index + 1) || index + 1 === anchor));
   const indexes = new Set([
     anchor,
     ...inView.map(({ index }) => index).filter((index) => index < anchor && isPreferred(index)),
-    ...range(Math.max(state.first, anchor - listRows), anchor - 1).reverse(),
-    ...range(anchor + 1, Math.min(state.last, anchor + listRows)),
+    ...range(Math.max(state.first, anchor - listRows - retries.length), anchor - 1).reverse(),
+    ...range(anchor + 1, Math.min(state.last, anchor + listRows + retries.length)),
   ]);
   // Of conflicting entries, the older one has the note, so it comes first.
-  return [...indexes].flatMap((index) => logLines.at(index).toReversed());
+  return [...new Set([...indexes].flatMap((index) => logLines.at(index).toReversed()))];
 }
 
 /** How many of these lines begin within the list. @param {LogLines} logLines @param {Line[]} lines */

@@ -5,7 +5,7 @@ for an unusual entry, it cuts long commands rather than listing fewer, except th
 """
 
 from collections.abc import Callable, Iterator
-from itertools import accumulate, groupby, pairwise
+from itertools import accumulate, groupby
 
 from raftcore.explain.fates import Fate
 from raftcore.vocabulary.basic_types import Index
@@ -122,16 +122,19 @@ class LineChoice:
         """What these lines leave out: the most important unusual entries, or else their gaps."""
         places = {(line.index, line.holders) for line in lines}
         omitted_lines = [line for line in self._unusual if (line.index, line.holders) not in places]
-        kinds = [self._kind(line) for line in omitted_lines]
+        kinds = [self._kind(it) for it in omitted_lines for _ in (it.index, *it.equal_indexes)]
         if kinds:
             count = kinds.count(kinds[0])
             words = ONE_UNUSUAL if count == 1 else UNUSUAL_KINDS
             return f"{count} {words[kinds[0]]}"
-        spans = [range(line.index + 1, later.index) for line, later in pairwise(lines)]
-        gaps = [span for span in spans if span]
-        if len(gaps) > 1:
-            return UNLISTED_BETWEEN.format(count=sum(map(len, gaps)))
-        return self._gap_text(gaps[0]) if gaps else ""
+        listed = {index for line in lines for index in (line.index, *line.equal_indexes)}
+        skipped = sorted(set(range(min(listed, default=0), max(listed, default=0))) - listed)
+        if not skipped:
+            return ""
+        gap = range(skipped[0], skipped[-1] + 1)
+        if len(gap) > len(skipped):
+            return UNLISTED_BETWEEN.format(count=len(skipped))
+        return self._gap_text(gap)
 
     def _gap_text(self, gap: range) -> str:
         has_only_no_ops = all(map(self._is_no_op, gap))

@@ -66,10 +66,10 @@ from widgets.views.log.log_lines import (
     log_lines,
     loss_note,
     with_retries,
+    without_equal_retries,
 )
 from widgets.views.log.logs import (
     LogSource,
-    cut_off_servers,
     extent,
     first_conflicts,
     is_bookkeeping,
@@ -78,6 +78,7 @@ from widgets.views.log.logs import (
     log_source,
     lost_wordings,
     newest_index,
+    partition_labels,
     with_saved_logs,
 )
 from widgets.views.log.picture_list import (
@@ -155,7 +156,7 @@ class LogPictureLayout:
         self._bar_name = COMMIT_BAR if self._source is LogSource.REPORTED else APPLIED_BAR
         servers = view.servers.values()
         self._latest_term = max(max(server.current_term, server.log.end[0]) for server in servers)
-        self._cut_off = cut_off_servers(view)
+        self._partition_labels = partition_labels(view)
         name_px = max(space.measure("", server.id) for server in servers)
         self._mark_x = MARGIN_PX + name_px + 1 + LEADER_RADIUS_EM * space.text_px
         # There is room for each condition, so that no fault moves the columns of a live plot.
@@ -197,7 +198,9 @@ class LogPictureLayout:
             )
             self.indexes = self._fitting_indexes(candidates, cell_px, right)
         self._lines = with_retries(log_lines(self._view, self.indexes))
-        self._listable_lines = [line for line in self._lines if not self._is_blank(line.entry)]
+        self._listable_lines = without_equal_retries(
+            [line for line in self._lines if not self._is_blank(line.entry)]
+        )
         left = self._grid_left
         widths = self._command_widths(cell_px) if self.indexes == candidates else []
         if left + sum(widths) > right:
@@ -451,7 +454,7 @@ class LogPictureLayout:
             return HALTED if server.halted else DOWN
         if server.paused:
             return PAUSED_NOTE
-        return CUT_OFF if server.id in self._cut_off else ""
+        return self._partition_labels.get(server.id, "")
 
     def _row_shapes(self, server: ServerView, top: float) -> Iterator[Shape]:
         log = server.log

@@ -24,6 +24,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
+from widgets.views.log.constants import CUT_OFF
 
 LONGEST_LOST_COMMAND = 40
 SHORT_LOST_COMMAND = 18
@@ -132,12 +133,20 @@ def first_conflicts(view: ClusterView) -> list[Index]:
     return sorted(index for index in indexes if index)
 
 
-def cut_off_servers(view: ClusterView) -> set[ServerId]:
-    """The servers whose rows are labelled "cut off"."""
+def partition_labels(view: ClusterView) -> dict[ServerId, str]:
+    """The labels of the rows whose servers a partition separates from a majority.
+
+    If no side has a majority, "cut off" would be on every row, so the labels tell the sides apart.
+    """
     if not view.cut_ms:
-        return set()
+        return {}
     sides = connected_groups(list(view.servers), view.cut_ms)
-    return cut_off_from_majority(sides, shown_configuration(view))
+    labels = dict.fromkeys(cut_off_from_majority(sides, shown_configuration(view)), CUT_OFF)
+    if len(labels) == len(view.servers):
+        groups = sorted(side for side in sides if len(side) > 1)
+        for number, group in enumerate(groups, 1):
+            labels |= dict.fromkeys(group, f"side {number}")
+    return labels
 
 
 def marked_fate(view: ClusterView, server: ServerView, index: Index) -> Fate | None:
@@ -206,8 +215,13 @@ def lost_wordings(view: ClusterView) -> list[str]:
         return []
     index, entry = record.example
     # A server that still has them may be elected, and bring them back.
-    keepers = [server.id for server in view.servers.values() if record.has_lost_entry(server.log)]
-    heading = f"Lost except on {server_ranges(keepers)}" if keepers else "Gone from every log"
+    servers = view.servers.values()
+    keepers = [server.id for server in servers if record.has_lost_entry(server.surviving_log)]
+    heading = "Gone from every log"
+    if keepers:
+        heading = f"Lost except on {server_ranges(keepers)}"
+    elif any(record.has_lost_entry(server.log) for server in servers):
+        heading = "Gone from every disk"  # A crashed server's row shows its log before the crash.
     opening = f"{heading}: {counted(len(record.lost), 'committed entry', 'committed entries')}"
     name = "".join(line_text(entry.command))
     separator = ", including" if len(record.lost) > 1 else ","

@@ -44,7 +44,8 @@ export function retryOfColumn(index, layout) {
 /** The line, whose note says so if it is a retry. @param {Line} line @param {Retry[]} retries */
 export function withRetry(line, retries) {
   const retry = retries.find(({ index, entry }) => index === line.index && entry === line.entry);
-  if (!retry || line.fate === "skipped") return line;
+  if (!retry) return line;
+  if (line.fate === "skipped") return { ...line, isRetry: true };
   if (!line.note) {
     const { original } = retry;
     const shortNotes = [LOG.shortRetryOf(original), LOG.retry];
@@ -55,11 +56,39 @@ export function withRetry(line, retries) {
 }
 
 /**
+ * For each of these lines, the one that is listed: the last of several equal retries stands for all.
+ * @param {Line[]} lines In the order of their indexes. @returns {Map<Line, Line>}
+ */
+export function mergeEqualRetries(lines) {
+  const likeness = (/** @type {Line} */ { entry, holders, note }) =>
+    JSON.stringify([entry?.request, entry?.term, holders, note]);
+  const retries = lines.filter(({ isRetry }) => isRetry);
+  const listedLines = new Map(lines.map((line) => [line, line]));
+  for (const group of Map.groupBy(retries, likeness).values()) {
+    const last = { ...group[group.length - 1], indexes: group.map(({ index }) => index) };
+    const merged = withNotes(last, last.note, ...last.shortNotes);
+    for (const line of group) listedLines.set(line, merged);
+  }
+  return listedLines;
+}
+
+/** The indexes that a line stands for. @param {Line} line */
+export function indexesOf(line) {
+  return line.indexes ?? [line.index];
+}
+
+/** @param {Line} line @param {string[]} wordings @returns {Line} */
+function withNotes(line, ...wordings) {
+  const [note, ...shortNotes] = wordings.map((it) => LOG.equalRetries(indexesOf(line).length, it));
+  return { ...line, note, shortNotes };
+}
+
+/**
  * The line, whose note names the entry that it repeats only if that is one of `lines`.
  * @param {Line} line @param {Line[]} lines
  */
 export function amongLines(line, lines) {
   const { original } = line;
   if (!original || lines.some(({ entry }) => entry === original.entry)) return line;
-  return { ...line, note: LOG.retry, shortNotes: [] };
+  return withNotes(line, LOG.retry);
 }

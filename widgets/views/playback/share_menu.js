@@ -49,6 +49,11 @@ export class ShareMenu {
       this.opener,
       html("div", { class: "rl-share" }, caption, row, this.text),
     );
+    // The run may have changed by the time that the menu opens again.
+    this.panel.addEventListener("beforetoggle", () => {
+      setAttributes(this.text, { hidden: true });
+      setAttributes(this.status, { text: "" });
+    });
     this.copyNumber = 0; // The number of the text that was copied last.
     /** @type {((text: string) => Promise<void>) | undefined} Completes the latest click's copy. */
     this.write = undefined;

@@ -23,6 +23,7 @@ const BENDS = [0, 1.2, -1.2, 0.7, -0.7, 1.7, -1.7, 0.35, -0.35, 2.3, -2.3];
 const STEP_PX = 2; // Between the points of a link that are tested.
 const CLEARANCE_PX = 3; // Half the width of a .link-target in ring.css.
 const ENOUGH_POINTS = 8;
+const BEHIND_SERVER_COST = 9; // As much as a link that lacks three of those points.
 
 /**
  * The bend of each link in both directions, by `linkName`.
@@ -61,11 +62,28 @@ function withBestBend(links, straightPath, ring, obstacles) {
     const path = { ...straightPath, bend: radii * ring.edge };
     if (radii !== 0 && !staysInside(path, ring)) continue;
     const candidate = withLink(links, path, visiblePoints(path, ring, obstacles));
-    const cost = costOf(candidate) - costOf(links);
+    const detourCost = isBehindServer(path, ring) ? BEHIND_SERVER_COST : 0;
+    const cost = costOf(candidate) - costOf(links) + detourCost;
     if (cost === 0) return candidate;
     if (cost < best.cost) best = { links: candidate, cost };
   }
   return best.links;
+}
+
+/**
+ * Whether a link within one side passes behind a third server, which its arrows would seem to reach.
+ * @param {Path} path @param {Layout} ring
+ */
+function isBehindServer(path, ring) {
+  const servers = [...ring.positions.values()];
+  const touchedCount = servers.filter((it) => distanceToPath(it, path) < ring.edge).length;
+  return touchedCount > 2 && sideAround(path, ring) !== undefined;
+}
+
+/** The side that has both ends of a link, if any. @param {Path} path @param {Layout} ring */
+function sideAround(path, { sides }) {
+  const ends = [path.from, pointAlong(path, path.length)];
+  return sides.find(({ box }) => ends.every((end) => distanceTo(end, box) === 0));
 }
 
 /** @param {Link[]} links @param {Path} path @param {Point[]} points @returns {Link[]} */
@@ -100,9 +118,9 @@ function pointsOf(path) {
  * Whether a link and its messages stay on their side, or in the picture if the link joins two sides.
  * @param {Path} path @param {Layout} ring
  */
-function staysInside(path, { sides, width, height }) {
-  const ends = [path.from, pointAlong(path, path.length)];
-  const side = sides.find(({ box }) => ends.every((end) => distanceTo(end, box) === 0));
+function staysInside(path, ring) {
+  const { width, height } = ring;
+  const side = sideAround(path, ring);
   const room = insetBox(side?.box ?? { left: 0, top: 0, width, height }, ASIDE, ASIDE);
   return pointsOf(path).every((point) => distanceTo(point, room) === 0);
 }

@@ -16,10 +16,12 @@ import {
 } from "./geometry.js";
 import { reservedBoxes } from "./layout.js";
 
-/** @import { Box } from "./geometry.js" */
+/** @import { Box, Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
 /** @import { Routes } from "./routes.js" */
 
+const HEAD = { width: 12, height: 12 };
+const SHAFT_STEP_PX = 8;
 const TICK_PX = 15;
 /** The directions from its server in which a tick may stand, in degrees, the best first. */
 const TICK_ANGLES = [225, 180, 135, 270, 45, 0, 90, 315];
@@ -95,11 +97,35 @@ export function makeStepLines({ step, flights }, routes) {
       const d = curveBetween(pathBetween(ring, id, count.server));
       return svg("path", { class: `counted ${termClass(count.term)}`, d });
     });
-  // A client's own line shows the way of its messages, and a cut link has no way to show.
-  const arrows = flights
-    .filter((it) => it.part === "named" && it.kind !== "client" && !routes.routeOf(it).isCut)
-    .map((flight) => makeArrow(flight, ring));
+  const arrows = withArrows(flights, routes).map((flight) => makeArrow(flight, ring));
   return [...(voterLines ?? []), ...arrows];
+}
+
+/**
+ * A client's own line shows the way of its messages, and a cut link has no way to show.
+ * @param {FlightState[]} flights @param {Routes} routes
+ */
+function withArrows(flights, routes) {
+  const isBetweenServers = (/** @type {FlightState} */ it) =>
+    it.kind !== "client" && !routes.routeOf(it).isCut;
+  return flights.filter((it) => it.part === "named" && isBetweenServers(it));
+}
+
+/** @typedef {{ id: number, head: Box, shaft: Point[] }} ArrowPlace */
+
+/**
+ * Where the arrow of each message is, so that labels can leave it in sight.
+ * @param {FlightState[]} flights @param {Routes} routes @returns {ArrowPlace[]}
+ */
+export function arrowPlaces(flights, routes) {
+  return withArrows(flights, routes).map(({ id, source, target }) => {
+    const path = pathBetween(routes.ring, source, target);
+    const length = Math.ceil((path.end - path.start) / SHAFT_STEP_PX);
+    const shaft = Array.from({ length }, (_, step) =>
+      pointAlong(path, path.start + step * SHAFT_STEP_PX),
+    );
+    return { id, head: boxAround(pointAlong(path, path.end - HEAD.width / 2), HEAD), shaft };
+  });
 }
 
 /** @param {FlightState} flight @param {Layout} ring */

@@ -32,5 +32,7 @@ def step_notes(view: ClusterView, subject: Subject) -> dict[ServerId, list[str]]
         notes[vote.server] = ["votes", f"for {vote.candidate}"]
     for name, left_ms in subject.leases.items():
         amount = f"{left_ms:,.0f} ms" if left_ms >= 1 else "under 1 ms"
-        notes[name] = ["lease:", f"{amount} left" if left_ms else "ended"]
+        state = f"{amount} left" if left_ms else "ended"
+        has_true_clock = view.servers[name].clock_rate == 1
+        notes[name] = ["lease:", state] if has_true_clock else [f"lease: {state}", "by its clock"]
     return notes

@@ -1,13 +1,11 @@
 // Lays out the row of one key in the columns of table_plan.js. A row has one line, and its texts are
-// cut to fit. But if its values differ, then its key and their differences are never cut: the row
-// takes the shape that shows them in the fewest lines.
+// cut to fit. But if its values differ, then its key and their differences are never cut: they wrap
+// in their columns, and a long key may take a line of its own.
 
-import { sum } from "../../js/numbers.js";
 import { excerptsOf } from "./excerpts.js";
-import { labelOf } from "./headings.js";
 import { restOf } from "./key_pattern.js";
 import { squeezeKey, squeezeValue } from "./squeeze.js";
-import { differ, PADDING_PX, SMALL_PX, valuesOf } from "./table_plan.js";
+import { differ, SMALL_PX, valuesOf } from "./table_plan.js";
 import { STORES } from "./texts.js";
 
 /** @import { TablePlan } from "./table_plan.js" */
@@ -16,47 +14,28 @@ import { STORES } from "./texts.js";
 const TAG_PADDING_PX = 11;
 /** In less room, the beginning of a value says nothing. */
 const MIN_BEGINNING_PX = 48;
-/** A word of up to this many characters is split only if the values are stacked. */
-const WORD = /[\p{Script=Latin}\d.]{1,14}/gu;
-/** The names before stacked values wrap if they need more than this share of the room. */
-const HOLDERS_SHARE = 0.4;
 /** Wrapped text is harder to read, so each wrap counts as this much of a further line. */
 const WRAP_WEIGHT = 0.3;
-
-/**
- * @typedef {object} Shape
- * @property {boolean} isStacked Whether each value has a line, after its servers' names.
- * @property {boolean} hasKeyAbove Whether the key has a line to itself.
- */
-
-/** Of two shapes that are equally good, the earlier is chosen. @type {Shape[]} */
-const SHAPES = [
-  { isStacked: false, hasKeyAbove: false },
-  { isStacked: false, hasKeyAbove: true },
-  { isStacked: true, hasKeyAbove: false },
-  { isStacked: true, hasKeyAbove: true },
-];
 
 /**
  * @typedef {object} Cell
  * @property {StoreValue} value
  * @property {string[]} parts They are alternately plain and bold.
  * @property {number} span How many columns it takes.
- * @property {string} [holders] The servers that are named before a stacked value.
  * @property {string} [tag] What marks a value that runs across all columns.
  */
 
-/** @typedef {Shape & { key: string, cells: Cell[], wraps: boolean }} RowLayout */
+/** @typedef {{ key: string, hasKeyAbove: boolean, cells: Cell[], wraps: boolean }} RowLayout */
 
 /** @param {KeyRow} row @param {StoresState} state @param {TablePlan} plan @returns {RowLayout} */
 export function layoutOf(row, state, plan) {
   const values = valuesOf(row, plan.groups);
   const otherRows = state.keys.filter((other) => other !== row);
   const otherTexts = otherRows.map((other) => plan.textOf(other.values[0]));
-  if (differ(values)) return new DifferingRow(row, state, plan, otherTexts).bestLayout();
+  if (differ(values)) return new DifferingRow(row, plan, otherTexts).bestLayout();
   const otherKeys = otherRows.map(({ label }) => restOf(label, plan.pattern));
   const key = squeezeKey(restOf(row.label, plan.pattern), otherKeys, plan.fitsIn(plan.widths[0]));
-  return { ...SHAPES[0], key, cells: equalCells(values[0], otherTexts, plan), wraps: false };
+  return { key, hasKeyAbove: false, cells: equalCells(values[0], otherTexts, plan), wraps: false };
 }
 
 /**
@@ -75,10 +54,9 @@ function equalCells(value, otherTexts, plan) {
 }
 
 class DifferingRow {
-  /** @param {KeyRow} row @param {StoresState} state @param {TablePlan} plan @param {string[]} otherTexts */
-  constructor(row, state, plan, otherTexts) {
+  /** @param {KeyRow} row @param {TablePlan} plan @param {string[]} otherTexts */
+  constructor(row, plan, otherTexts) {
     this.label = row.label;
-    this.state = state;
     this.plan = plan;
     this.otherTexts = otherTexts;
     /** The value of each column. */
@@ -89,33 +67,37 @@ class DifferingRow {
   /** The longest texts that need no more lines than the shortest, or than are free anyway. */
   bestLayout() {
     const ways = excerptsOf(this.distinctValues.map((value) => this.plan.partsOf(value)));
-    const layouts = ways.map((texts) =>
-      SHAPES.map((shape) => this.layoutIn(shape, texts)).reduce((best, other) =>
-        other.cost < best.cost ? other : best,
-      ),
-    );
+    const layouts = ways.map((texts) => {
+      const cells = this.cellsOf(texts);
+      const [beside, above] = [false, true].map((hasKeyAbove) => this.layoutOf(cells, hasKeyAbove));
+      return above.cost < beside.cost ? above : beside;
+    });
     const lines = Math.max(this.plan.freeLines, Math.min(...layouts.map((it) => it.lines)));
     return layouts.find((layout) => layout.lines <= lines) ?? layouts[0];
   }
 
-  /** @param {Shape} shape @param {string[][]} texts One for each distinct value. */
-  layoutIn(shape, texts) {
+  /** @param {(Cell & { lines: number })[]} cells @param {boolean} hasKeyAbove */
+  layoutOf(cells, hasKeyAbove) {
     const { plan, label } = this;
-    const { isStacked, hasKeyAbove } = shape;
     const keyPx = hasKeyAbove ? plan.widthOf(0) : plan.widths[0];
     const key = hasKeyAbove && plan.fitsIn(keyPx)(label) ? label : restOf(label, plan.pattern);
     const keyLines = plan.linesFor([key], keyPx);
-    const cells = isStacked ? this.stackedCells(texts, hasKeyAbove) : this.columnCells(texts);
-    const counts = cells.map((cell) => cell.lines);
-    const valueLines = isStacked ? sum(counts) : Math.max(...counts);
+    const valueLines = Math.max(...cells.map((cell) => cell.lines));
     const lines = hasKeyAbove ? keyLines + valueLines : Math.max(keyLines, valueLines);
     // A wrapped key is worse than a wrapped value, since it reads like several keys.
-    const wrapCount = 2 * (keyLines - 1) + Math.max(...counts) - 1;
-    return { ...shape, key, cells, wraps: lines > 1, lines, cost: lines + WRAP_WEIGHT * wrapCount };
+    const wrapCount = 2 * (keyLines - 1) + valueLines - 1;
+    return {
+      key,
+      hasKeyAbove,
+      cells,
+      wraps: lines > 1,
+      lines,
+      cost: lines + WRAP_WEIGHT * wrapCount,
+    };
   }
 
   /** Neighbouring columns share a cell if their value is too long for each. @param {string[][]} texts */
-  columnCells(texts) {
+  cellsOf(texts) {
     const { plan, values } = this;
     const starts = [...values.keys()].filter((column) => values[column] !== values[column - 1]);
     return starts.flatMap((start, place) => {
@@ -126,29 +108,7 @@ class DifferingRow {
       if (plan.measure(parts) <= Math.min(...widths))
         return widths.map(() => ({ value, parts, span: 1, lines: 1 }));
       const width = plan.widthOf(start + 1, end + 1);
-      const cell = { ...this.cellOf(value, parts, width), span: end - start };
-      const words = cell.parts.join("").match(WORD) ?? [];
-      const isTooWide = (/** @type {string} */ word) =>
-        plan.measure(cell.parts.length > 1 ? ["", word] : [word]) > width;
-      const splitsWord = cell.lines > 1 && words.some(isTooWide);
-      return splitsWord ? { ...cell, lines: Infinity } : cell;
-    });
-  }
-
-  /** @param {string[][]} texts @param {boolean} hasKeyAbove */
-  stackedCells(texts, hasKeyAbove) {
-    const { plan, values, distinctValues } = this;
-    const labels = distinctValues.map((value) => {
-      const groups = plan.groups.filter((_, column) => values[column] === value);
-      return labelOf(groups[0].length ? groups.flat() : [], this.state);
-    });
-    const room = plan.widthOf(hasKeyAbove ? 0 : 1);
-    const labelWidths = labels.map((label) => plan.measureText(label, SMALL_PX));
-    const labelPx = Math.min(Math.max(...labelWidths), HOLDERS_SHARE * room);
-    return distinctValues.map((value, place) => {
-      const cell = this.cellOf(value, texts[place], room - labelPx - PADDING_PX);
-      const lines = Math.max(cell.lines, Math.ceil(labelWidths[place] / labelPx));
-      return { ...cell, span: 1, holders: labels[place], lines };
+      return { ...this.cellOf(value, parts, width), span: end - start };
     });
   }
 

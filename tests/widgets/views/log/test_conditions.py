@@ -29,12 +29,19 @@ def test_a_server_is_cut_off_while_its_side_has_no_majority(seed: int):
         cut_off = {name for side in sides if len(side) <= len(names) / 2 for name in side}
 
         rows = log_state(cluster.view)["servers"]
-        assert {row["id"] for row in rows if row["is_cut_off"]} == cut_off
+        labels = {row["id"]: row["partition_label"] for row in rows if row["partition_label"]}
+        assert labels.keys() == cut_off
+        for name in cut_off:
+            side = next(side for side in sides if name in side)
+            if len(cut_off) < len(names) or len(side) == 1:
+                assert labels[name] == "cut off"
+            else:
+                assert {other for other in names if labels[other] == labels[name]} == side
         picture = LogPictureLayout(cluster.view, Space(500, 11, 4)).picture
         name_at = {text.y: text.strong for text in picture.texts if text.strong in names}
-        conditions = ("down", "paused", "cut off")
+        conditions = ("down", "paused", *labels.values())
         said = {name_at[text.y]: text.words for text in picture.texts if text.words in conditions}
-        assert said == dict.fromkeys(cut_off, "cut off") | {crashed: "down", paused: "paused"}
+        assert said == labels | {crashed: "down", paused: "paused"}
         lefts.add(min(box.left for box in picture.boxes))
     assert len(lefts) == 1
 
@@ -42,4 +49,4 @@ def test_a_server_is_cut_off_while_its_side_has_no_majority(seed: int):
 def test_one_cut_link_cuts_no_server_off():
     cluster = Cluster(size=3, seed=1)
     cluster.cut("S1", "S2")
-    assert not any(row["is_cut_off"] for row in log_state(cluster.view)["servers"])
+    assert not any(row["partition_label"] for row in log_state(cluster.view)["servers"])

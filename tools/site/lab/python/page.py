@@ -67,7 +67,7 @@ class Page:
             lab = (
                 Challenge(shared.challenge, shared.scenario.seed, attempt=cluster)
                 if shared.challenge
-                else Lab(cluster, playing=False)
+                else Lab(cluster, playing=False, hide_fates=shared.hide_fates)
             )
         except RaftLabError as error:
             return {"problem": str(error)}

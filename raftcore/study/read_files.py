@@ -1,13 +1,20 @@
-"""Notices the data files that a run reads, so that a campaign does not resume after one changes."""
+"""Notices the data files that a run reads, so that a campaign does not resume after one changes.
+
+An audit hook sees the files that Python opens. It sees neither a test whether a file exists, nor a
+library such as Arrow that opens a path itself. So the user's calls of such functions are watched too.
+"""
 
 import os
+import re
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import cache, lru_cache
-from hashlib import file_digest
+from hashlib import file_digest, sha256
 from pathlib import Path
+from time import time
+from types import CodeType
 from typing import Any
 
 from raftcore._support.source_lines import is_user_code
@@ -15,8 +22,31 @@ from raftcore._support.source_lines import is_user_code
 CODE_SUFFIXES = ".py", ".pyc"
 """Code is compared without its comments (fingerprint.py), and by repeating runs."""
 
-_is_input_by_name: ContextVar[dict[str, bool] | None] = ContextVar("is_input", default=None)
-"""The files that the current run has opened, and whether it has opened them only for reading."""
+MISSING = "missing"
+"""Stands for the hash of a file that a run has looked for in vain."""
+
+FILE_CLOCK_TICK_S = 0.02
+"""The time of a file may lag this much behind the clock."""
+
+MONITORING_TOOL = 3
+"""The free sys.monitoring id that user_code/common/timeout.py does not use."""
+
+_LOOKS_FOR_FILE = re.compile(r"(_path_)?(exists|is_?file)")
+_READS_FILE = re.compile(r"(read|scan)_\w+|ParquetFile|ParquetDataset|dataset")
+"""The names of functions that take a path first, as in pandas, Arrow, polars and DuckDB."""
+
+
+class _Uses:
+    """What the current run has done with files, by their names."""
+
+    def __init__(self) -> None:
+        self.inputs: set[str] = set()
+        self.outputs: set[str] = set()
+        self.datasets: set[str] = set()
+        """The inputs that a library has read, which may be folders."""
+
+
+_uses: ContextVar[_Uses | None] = ContextVar("uses", default=None)
 
 
 @contextmanager
@@ -25,27 +55,41 @@ def noting_read_files() -> Iterator[dict[str, str]]:
 
     A file that the block has also written is a result of it, and is left out.
     """
-    _install_hook()
+    _install_hooks()
     hashes: dict[str, str] = {}
-    opened_files: dict[str, bool] = {}
-    token = _is_input_by_name.set(opened_files)
+    uses = _Uses()
+    start_s = time() - FILE_CLOCK_TICK_S
+    token = _uses.set(uses)
     try:
         yield hashes
     finally:
-        _is_input_by_name.reset(token)
-    for name, is_input in opened_files.items():
-        is_data = (
-            is_input
-            and is_user_code(str(Path(name).absolute()))
-            and not name.endswith(CODE_SUFFIXES)
-        )
-        if is_data and (digest := file_hash(Path(name))):
+        _uses.reset(token)
+    for name in sorted((uses.inputs | uses.datasets) - uses.outputs):
+        file = Path(name)
+        is_data = is_user_code(str(file.absolute())) and not name.endswith(CODE_SUFFIXES)
+        if not is_data or (file.is_dir() and name not in uses.datasets):
+            continue
+        if digest := _input_hash(file, start_s):
             hashes[name] = digest
 
 
-def file_hash(file: Path) -> str:
-    """A hash of the contents; "" if it is not an ordinary file that can be read."""
+def _input_hash(file: Path, start_s: float) -> str:
+    """A hash, MISSING, or "" if the file is newer than the run, as when Arrow has written it."""
     try:
+        is_result = start_s <= file.stat().st_mtime <= time()
+    except OSError:
+        return MISSING
+    return "" if is_result else file_hash(file)
+
+
+def file_hash(file: Path) -> str:
+    """A hash of the contents; "" if it is not an ordinary file or folder that can be read."""
+    try:
+        if file.is_dir():
+            parts = sorted(
+                (str(part.relative_to(file)), file_hash(part)) for part in file.iterdir()
+            )
+            return sha256(repr(parts).encode()).hexdigest()
         status = file.stat()
         if not file.is_file() or file.is_relative_to("/proc") or file.is_relative_to("/sys"):
             return ""
@@ -61,16 +105,37 @@ def _hash(file: Path, _version: tuple[int, ...]) -> str:
 
 
 @cache
-def _install_hook() -> None:
-    """Python can't remove an audit hook, so it is added once, and is idle between runs."""
+def _install_hooks() -> None:
+    """Python can't remove an audit hook, so both are added once, and are idle between runs."""
     sys.addaudithook(_note_open)
+    monitoring = sys.monitoring
+    monitoring.use_tool_id(MONITORING_TOOL, "raft-lab files")
+    monitoring.register_callback(MONITORING_TOOL, monitoring.events.CALL, _note_call)
+    monitoring.set_events(MONITORING_TOOL, monitoring.events.CALL)
 
 
 def _note_open(event: str, arguments: tuple[Any, ...]) -> None:
-    if event != "open" or (opened_files := _is_input_by_name.get()) is None:
+    if event != "open" or (uses := _uses.get()) is None:
         return
     path, _, flags = arguments
     if not isinstance(path, int):
-        name = os.path.normpath(os.fsdecode(path))
-        is_read_only = not flags & (os.O_WRONLY | os.O_RDWR)
-        opened_files[name] = opened_files.get(name, True) and is_read_only
+        names = uses.outputs if flags & (os.O_WRONLY | os.O_RDWR) else uses.inputs
+        names.add(os.path.normpath(os.fsdecode(path)))
+
+
+def _note_call(code: CodeType, _offset: int, function: object, path: object) -> object:
+    """Note a call that takes a path first. Any other place in the code is not watched again."""
+    if not is_user_code(code.co_filename):
+        return sys.monitoring.DISABLE
+    function_name = str(getattr(function, "__name__", ""))
+    is_read = _READS_FILE.fullmatch(function_name)
+    if not is_read and not _LOOKS_FOR_FILE.fullmatch(function_name):
+        return sys.monitoring.DISABLE
+    uses = _uses.get()
+    if uses is not None and isinstance(path, str | Path):
+        name = os.path.normpath(path)
+        if not is_read:
+            uses.inputs.add(name)
+        elif Path(name).exists():  # It may be a query or a URL instead.
+            uses.datasets.add(name)
+    return None

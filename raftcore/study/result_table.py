@@ -87,6 +87,7 @@ class ResultTable:
         self._parts: list[pa.Table] = []
         self._watch = Stopwatch()
         self._earlier_files: list[Path] = []
+        self._earlier_sources: dict[str, str] = {}
         self._types_in_files: pa.Schema | None = None
         if path is not None:
             path.mkdir(parents=True, exist_ok=True)
@@ -105,6 +106,7 @@ class ResultTable:
                 f"change in {change}; undo that change, or give this campaign a new path. "
                 "pandas.read_parquet reads the old rows"
             )
+        self._earlier_sources |= sources
         other_columns = {*OWN_COLUMNS, *self._parameters}
         if self._measures is None:
             self._measures = [name for name in part.column_names if name not in other_columns]
@@ -161,6 +163,9 @@ class ResultTable:
             difference = _difference(cells, row, self._measures or ())
             if digest and digest != row.digest:
                 difference = difference or "its settings, actions or messages differ"
+            files = {FILE + path: it for path, it in row.file_hashes.items()}
+            if change := first_change(self._earlier_sources, files):
+                difference = difference or f"{change} has changed"
             if difference:
                 raise FileError(
                     f"{self._path} contains runs of another program. The run with "

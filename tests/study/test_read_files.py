@@ -5,6 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from random import Random
 
+import pandas as pd
+import pyarrow as pa
+import pyarrow.parquet as pq
 import pytest
 from helpers.seeds import seeds
 
@@ -80,3 +83,78 @@ def test_a_file_may_be_empty_and_the_current_folder_may_change(texts, tmp_path, 
         monkeypatch.chdir("rows")
         with pytest.raises(FileError, match=r"the file .*slow_seeds\.txt"):
             campaign(run_slowly, measure, **options)
+
+
+def slow_seeds_by_open():
+    try:
+        with open("slow.parquet", "rb") as file:
+            return list(pd.read_parquet(file).seed)
+    except FileNotFoundError:
+        return []
+
+
+READERS = {
+    "pandas": lambda: list(pd.read_parquet("slow.parquet").seed),
+    "keyword": lambda: list(pd.read_parquet(path=Path("slow.parquet")).seed),
+    "arrow": lambda: pq.read_table("slow" + ".parquet")["seed"].to_pylist(),
+    "folder": lambda: list(pd.read_parquet("inputs").seed),
+}
+OPTIONAL_READERS = {
+    "open": slow_seeds_by_open,
+    "Path.exists": lambda: READERS["pandas"]() if Path("slow.parquet").exists() else [],
+    "Path.is_file": lambda: READERS["pandas"]() if Path("slow.parquet").is_file() else [],
+    "os.path.exists": lambda: READERS["pandas"]() if os.path.exists("slow.parquet") else [],  # noqa: PTH110
+}
+
+
+def write_slow_seeds(slow_seeds):
+    Path("inputs").mkdir(exist_ok=True)
+    for name in ("slow.parquet", "inputs/slow.parquet"):
+        if slow_seeds is None:
+            Path(name).unlink(missing_ok=True)
+        else:
+            pd.DataFrame({"seed": slow_seeds}).to_parquet(name)
+
+
+@pytest.mark.parametrize(
+    "read, before, after",
+    [
+        *(pytest.param(read, [99], [5], id=name) for name, read in READERS.items()),
+        *(pytest.param(it, None, [5], id=f"{name} new") for name, it in OPTIONAL_READERS.items()),
+        *(pytest.param(it, [5], None, id=f"{name} gone") for name, it in OPTIONAL_READERS.items()),
+    ],
+)
+def test_a_file_that_changes_only_a_run_that_is_not_repeated_is_noticed(read, before, after):
+    def run_slowly(seed):
+        return Cluster(3, seed, delay_ms=20 if seed in read() else 10)
+
+    with ThreadPoolExecutor(1) as executor:
+        options = {"seeds": 64, "path": "rows", "executor": executor, "on_progress": len}
+        write_slow_seeds(before)
+        first_rows = campaign(run_slowly, measure, **options)
+        write_slow_seeds(after)
+        with pytest.raises(FileError, match=r"the file (slow\.parquet|inputs)"):
+            campaign(run_slowly, measure, **options)
+        write_slow_seeds(before)
+        assert campaign(run_slowly, measure, **options).equals(first_rows)
+
+
+def test_what_runs_write_or_only_look_for_does_not_stop_a_campaign():
+    def run_and_save(seed):
+        if not Path("out").exists():
+            Path("out").mkdir()
+        assert not Path("never.csv").exists()
+        if not Path("out/log.txt").exists():
+            Path("out/log.txt").write_text("")
+        with Path("out/log.txt").open("a") as log:
+            log.write(f"{seed}\n")
+        cluster = Cluster(3, seed)
+        pq.write_table(pa.table({"seed": [seed]}), "out/last.parquet")
+        assert pq.read_table("out/last.parquet")["seed"].to_pylist() == [seed]
+        return cluster
+
+    with ThreadPoolExecutor(1) as executor:
+        options = {"path": "rows", "executor": executor, "on_progress": len}
+        for count in (3, 6, 6):
+            Path(f"notes{count}.txt").write_text("")
+            assert len(campaign(run_and_save, measure, seeds=count, **options)) == count

@@ -9,6 +9,7 @@ from helpers.notebooks import cluster_of, experiment, run_cell
 from helpers.student import on_any_machine
 
 from raftcore import Cluster
+from raftcore.vocabulary.commands import Append
 from raftcore.vocabulary.events import Completed, Event, MessageDropped, MessageSent, RoleChanged
 from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest
 
@@ -76,14 +77,15 @@ def test_the_client_notices_two_of_five_restarts(capsys):
 
 def test_the_client_hardly_notices_a_transfer(capsys):
     cluster_of(LAB, 3)
-    _, transfer, *others = waits(capsys.readouterr().out)
-    assert others == pytest.approx([60] * 4, abs=12)
-    assert transfer == pytest.approx(170, abs=5)
+    transfer, other = waits(capsys.readouterr().out)
+    assert other == pytest.approx(60, abs=12)
+    assert transfer == pytest.approx(160, abs=5)
 
 
 def test_the_steps_tell_the_transfer():
-    sentences = Reader(LAB, "click **›** until `C1` has its *ok*.\n").follow()
-    assert " ".join(sentences) == Mentions("S1 … candidate … S1 … leads term 2 … answers C1")
+    sentences = Reader(LAB, "Does any timer run out?").follow()
+    assert " ".join(sentences) == Mentions("TimeoutNow … S1 … candidate … S1 leads term 2")
+    assert "timer" not in " ".join(sentences)
 
 
 def test_after_a_transfer_a_follower_names_the_new_leader():
@@ -91,31 +93,32 @@ def test_after_a_transfer_a_follower_names_the_new_leader():
     replies = [
         (event.source, event.message.leader_id)
         for event in sent
-        if isinstance(event.message, ClientReply) and event.message.sequence_num == 3
+        if isinstance(event.message, ClientReply) and event.message.sequence_num == 2
     ]
     assert replies == [("S2", None), ("S5", "S1"), ("S1", None)]
 
 
-def test_a_command_takes_60_ms_and_a_transfer_half_as_long_as_a_crash(capsys):
+def test_a_command_takes_60_ms_and_a_transfer_less_than_half_as_long_as_a_crash(capsys):
     cluster_of(LAB, 2)
     first, crash, third, fourth, _ = waits(capsys.readouterr().out)
     assert [first, third, fourth] == pytest.approx([60] * 3, abs=10)
     cluster_of(LAB, 3)
-    assert waits(capsys.readouterr().out)[1] / crash == pytest.approx(0.5, abs=0.05)
+    assert 0.4 < waits(capsys.readouterr().out)[0] / crash < 0.5
 
 
 @on_any_machine
 def test_a_repeated_command_is_carried_out_twice_only_without_sessions(slice_ms: float):
     reader = Reader(LAB, "The lab stops by itself", slice_ms)
     assert "ab" not in reader.values("x")
-    assert reader.follow("is lost")[-1] == Mentions("answer … C1 … is lost")
+    assert reader.follow("is lost")[-1] == Mentions("reply to C1 is lost")
     assert reader.follow("by itself") == [Mentions("Client Integrity … APPEND x b … twice")]
     assert reader.leaders == {"S4": 2}
     assert reader.values("x") == ["ab", None, "ab", "abb", "ab"]
 
-    sentences = reader.follow()
-    assert " ".join(sentences) == Mentions("appends … APPEND x b … entry 6 … commits … skips")
+    reader.follow()
     [leader] = reader.leaders
+    assert reader.view.servers[leader].log[6].command == Append("x", "b")
+    assert 6 in reader.view.entry_history.skipped
     [session] = reader.view.servers[leader].sessions.values()
     assert session.sequence_num == 2
     assert reader.values("x") == ["ab", None, "ab", "ab", "ab"]

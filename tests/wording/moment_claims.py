@@ -622,9 +622,9 @@ def applies(scene: Scene) -> None:
     scene.state(scene.subject, lambda it: it.applied >= scene.index, "it has not applied that")
 
 
-@claim("Now it (?:applies|skips) <ENTRIES>")
-def applies_after_its_sync(scene: Scene, span: range) -> None:
-    applied = [event.index for _, event in scene.events(ev.Applied, scene.subject)]
+@claim("Now <S> (?:applies|skips) <ENTRIES>")
+def applies_after_its_sync(scene: Scene, name: str, span: range) -> None:
+    applied = [event.index for _, event in scene.events(ev.Applied, name)]
     need(applied == list(span), f"it applies {applied}")
 
 

@@ -28,7 +28,7 @@ def test_an_election_and_a_write_can_be_followed_by_their_words():
 
 @pytest.mark.parametrize(
     "command, words",
-    [("SET city Copenhagen", ["SET …", "entry 2"]), ("SET 1 2", ["SET 1 2", "entry 2"])],
+    [("SET city Copenhagen", ["SET city …", "entry 2"]), ("SET 1 2", ["SET 1 2", "entry 2"])],
 )
 def test_an_entry_is_named_by_its_index_if_its_command_is_long_or_only_numbers(command, words):
     assert words_of(command)[-2:] == words

@@ -87,7 +87,7 @@ def test_a_file_may_be_empty_and_the_current_folder_may_change(texts, tmp_path, 
 
 def slow_seeds_by_open():
     try:
-        with open("slow.parquet", "rb") as file:
+        with Path("slow.parquet").open("rb") as file:
             return list(pd.read_parquet(file).seed)
     except FileNotFoundError:
         return []
@@ -96,7 +96,7 @@ def slow_seeds_by_open():
 READERS = {
     "pandas": lambda: list(pd.read_parquet("slow.parquet").seed),
     "keyword": lambda: list(pd.read_parquet(path=Path("slow.parquet")).seed),
-    "arrow": lambda: pq.read_table("slow" + ".parquet")["seed"].to_pylist(),
+    "arrow": lambda: list(pq.read_table("slow.parquet").to_pandas().seed),
     "folder": lambda: list(pd.read_parquet("inputs").seed),
 }
 OPTIONAL_READERS = {

@@ -414,7 +414,8 @@ def _sent_after_sync(
             applied = range(server.last_applied + 1, context.after.servers[name].last_applied + 1)
             if applied:  # They were committed already, and waited for the disk.
                 repeats = context.moment.repeats(name, applied[0], applied[-1])
-                text += f" Now {name} {application_text(_indexes_text(applied), len(applied), repeats)}."
+                application = application_text(_indexes_text(applied), len(applied), repeats)
+                text += f" Now {name} {application}."
             text += " §5.3"
             return Narration(text, (name, send_event.target), send_event.id, index)
     return None

@@ -1,7 +1,7 @@
 """Notices the data files that a run reads, so that a campaign does not resume after one changes.
 
 An audit hook sees the files that Python opens. It sees neither a test whether a file exists, nor a
-library such as Arrow that opens a path itself. So the user's calls of such functions are watched too.
+library such as Arrow that opens a path itself. So the user's calls of those are watched too.
 """
 
 import os

@@ -96,8 +96,8 @@ def long_conflict() -> Cluster:
 
 def stalled_commands() -> Cluster:
     """The leader hears no follower, so two clients repeat their commands in turns."""
-    cluster = twenty_commands(clients=2)
-    cluster.set_config(client_retry_ms=300)
+    cluster = six_keys()
+    cluster.client("C2").set("city", "Oslo")
     for follower in cluster.followers:
         cluster.set_link(follower, cluster.leader, up=False)
     cluster.submit("SET city Berlin", client="C1")

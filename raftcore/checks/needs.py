@@ -76,7 +76,7 @@ _POSSIBLY_UNREPORTED_NAMES = frozenset(
         # A node does not say why it refuses a request.
         elections.second_vote_refused,
         elections.vote_refused_for_a_log_behind,
-        elections.leader_stickiness,
+        elections.leader_guard,
         log.log_mismatch,
         # A node does not report hearing from a majority, and treats reads like other commands.
         clients.quorum_heard,

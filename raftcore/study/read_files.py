@@ -17,7 +17,7 @@ from time import time
 from types import CodeType
 from typing import Any
 
-from raftcore._support.source_lines import is_user_code
+from raftcore._support.source_lines import is_user_code, is_user_function
 
 CODE_SUFFIXES = ".py", ".pyc"
 """Code is compared without its comments (fingerprint.py), and by repeating runs."""
@@ -28,11 +28,14 @@ MISSING = "missing"
 FILE_CLOCK_TICK_S = 0.02
 """The time of a file may lag this much behind the clock."""
 
+RESULT = "result"
+"""Stands for the hash of a file that a run has written."""
+
 MONITORING_TOOL = 3
 """The free sys.monitoring id that user_code/common/timeout.py does not use."""
 
 _LOOKS_FOR_FILE = re.compile(r"(_path_)?(exists|is_?file)")
-_READS_FILE = re.compile(r"(read|scan)_\w+|ParquetFile|ParquetDataset|dataset")
+_READS_FILE = re.compile(r"(read|scan)_(parquet|table|feather|ipc|orc|csv)|Parquet\w+|dataset")
 """The names of functions that take a path first, as in pandas, Arrow, polars and DuckDB."""
 
 
@@ -53,7 +56,7 @@ _uses: ContextVar[_Uses | None] = ContextVar("uses", default=None)
 def noting_read_files() -> Iterator[dict[str, str]]:
     """When the block ends, the dictionary has a hash for each of the user's files that it has read.
 
-    A file that the block has also written is a result of it, and is left out.
+    A file that the block has also written has RESULT instead, and one that is absent MISSING.
     """
     _install_hooks()
     hashes: dict[str, str] = {}
@@ -64,12 +67,12 @@ def noting_read_files() -> Iterator[dict[str, str]]:
         yield hashes
     finally:
         _uses.reset(token)
-    for name in sorted((uses.inputs | uses.datasets) - uses.outputs):
+    for name in sorted(uses.inputs | uses.datasets | uses.outputs):
         file = Path(name)
         is_data = is_user_code(str(file.absolute())) and not name.endswith(CODE_SUFFIXES)
         if not is_data or (file.is_dir() and name not in uses.datasets):
             continue
-        if digest := _input_hash(file, start_s):
+        if digest := RESULT if name in uses.outputs else _input_hash(file, start_s):
             hashes[name] = digest
 
 
@@ -78,12 +81,12 @@ def _input_hash(file: Path, start_s: float) -> str:
     try:
         is_result = start_s <= file.stat().st_mtime <= time()
     except OSError:
-        return MISSING
+        is_result = False
     return "" if is_result else file_hash(file)
 
 
 def file_hash(file: Path) -> str:
-    """A hash of the contents; "" if it is not an ordinary file or folder that can be read."""
+    """A hash of the contents, MISSING, or "" if it is no ordinary file or folder that can be read."""
     try:
         if file.is_dir():
             parts = sorted(
@@ -94,6 +97,8 @@ def file_hash(file: Path) -> str:
         if not file.is_file() or file.is_relative_to("/proc") or file.is_relative_to("/sys"):
             return ""
         return _hash(file.absolute(), (status.st_size, status.st_mtime_ns, status.st_ctime_ns))
+    except FileNotFoundError:
+        return MISSING
     except OSError:
         return ""
 
@@ -128,14 +133,11 @@ def _note_call(code: CodeType, _offset: int, function: object, path: object) -> 
     if not is_user_code(code.co_filename):
         return sys.monitoring.DISABLE
     function_name = str(getattr(function, "__name__", ""))
-    is_read = _READS_FILE.fullmatch(function_name)
+    is_read = _READS_FILE.fullmatch(function_name) and not is_user_function(function)
     if not is_read and not _LOOKS_FOR_FILE.fullmatch(function_name):
         return sys.monitoring.DISABLE
     uses = _uses.get()
     if uses is not None and isinstance(path, str | Path):
-        name = os.path.normpath(path)
-        if not is_read:
-            uses.inputs.add(name)
-        elif Path(name).exists():  # It may be a query or a URL instead.
-            uses.datasets.add(name)
+        names = uses.datasets if is_read else uses.inputs
+        names.add(os.path.normpath(path))
     return None

@@ -25,7 +25,7 @@ from raftcore._version import __version__
 from raftcore.errors import ConfigError, FileError
 from raftcore.study.parameters import Value
 from raftcore.study.part_files import concat_tables, read_parquet, read_schema, write_parquet
-from raftcore.study.source_hashes import FILE, first_change
+from raftcore.study.source_hashes import changed_file, file_sources, first_change
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row, nan_as_none
 
 ROWS_PER_PART = 65_536
@@ -87,12 +87,13 @@ class ResultTable:
         self._parts: list[pa.Table] = []
         self._watch = Stopwatch()
         self._earlier_files: list[Path] = []
-        self._earlier_sources: dict[str, str] = {}
         self._types_in_files: pa.Schema | None = None
         if path is not None:
             path.mkdir(parents=True, exist_ok=True)
             self._earlier_files = sorted(path.glob("*.parquet"))
             self._parts = [self._read(file) for file in self._earlier_files]
+            if change := changed_file(_sources_in(part.schema) for part in self._parts):
+                raise _change_error(path, change)
 
     def _read(self, file: Path) -> pa.Table:
         sources = _sources_in(read_schema(file))
@@ -101,12 +102,7 @@ class ResultTable:
         part = read_parquet(file)
         _check_release(file, part)
         if change := first_change(sources, self._sources):
-            raise FileError(
-                f"{file} contains runs with different functions or parameters, from before a "
-                f"change in {change}; undo that change, or give this campaign a new path. "
-                "pandas.read_parquet reads the old rows"
-            )
-        self._earlier_sources |= sources
+            raise _change_error(file, change)
         other_columns = {*OWN_COLUMNS, *self._parameters}
         if self._measures is None:
             self._measures = [name for name in part.column_names if name not in other_columns]
@@ -163,9 +159,6 @@ class ResultTable:
             difference = _difference(cells, row, self._measures or ())
             if digest and digest != row.digest:
                 difference = difference or "its settings, actions or messages differ"
-            files = {FILE + path: it for path, it in row.file_hashes.items()}
-            if change := first_change(self._earlier_sources, files):
-                difference = difference or f"{change} has changed"
             if difference:
                 raise FileError(
                     f"{self._path} contains runs of another program. The run with "
@@ -300,7 +293,7 @@ class ResultTable:
         columns[_POINT] = pa.array([row.job.point for row in rows], pa.int64())
         first_rows = {row.job.point: row for row in reversed(rows) if row.failure is None}
         digests = {self._key(row.job): row.digest for row in first_rows.values()}
-        files = {FILE + path: it for row in reversed(rows) for path, it in row.file_hashes.items()}
+        files = file_sources(row.file_hashes for row in rows)
         metadata = {
             SOURCES: json.dumps({**self._sources, **files}),
             RELEASE: __version__,
@@ -317,6 +310,14 @@ class ResultTable:
             is_requested = rows[SEED].isin(seeds) & (rows[_POINT] != _OTHER_POINT)
             rows = rows[is_requested].drop_duplicates([_POINT, SEED], keep="last")
         return rows.sort_values([_POINT, SEED], ignore_index=True).drop(columns=_POINT)
+
+
+def _change_error(path: Path, change: str) -> FileError:
+    return FileError(
+        f"{path} contains runs with different functions or parameters, from before a change in "
+        f"{change}; undo that change, or give this campaign a new path. pandas.read_parquet reads "
+        "the old rows"
+    )
 
 
 def _sources_in(schema: pa.Schema) -> dict[str, str]:

@@ -4,13 +4,13 @@ A dataset is the folder of Parquet files from which a campaign resumes. A node i
 implementation, which a campaign may have among its parameters.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum
 from pathlib import Path
 
 from raftcore.study.fingerprint import fingerprint, used_values
 from raftcore.study.parameters import Named, Point, arguments, labels
-from raftcore.study.read_files import file_hash
+from raftcore.study.read_files import MISSING, RESULT, file_hash
 from raftcore.user_code.common.node_plugin import is_node_type
 
 FILE = "the file "
@@ -37,12 +37,35 @@ def hash_sources(
 
 def first_change(stored_hashes: Mapping[str, str], hashes: Mapping[str, str]) -> str | None:
     """The name of a part that differs between a dataset and a campaign, or None."""
-    # A file that is not here may be on the machine of a worker. Then only repeated runs tell.
-    files = (name.removeprefix(FILE) for name in stored_hashes if name.startswith(FILE))
-    file_hashes = {f"{FILE}{file}": digest for file in files if (digest := file_hash(Path(file)))}
-    hashes = {**hashes, **file_hashes}
     changes = (name for name in hashes if stored_hashes.get(name, hashes[name]) != hashes[name])
     return next(changes, None)
+
+
+def file_sources(hashes_by_run: Iterable[Mapping[str, str]]) -> dict[str, str]:
+    """The hashes that a dataset stores for the files of these runs: the first, or else RESULT.
+
+    A file that only a worker's machine has is left out. Then only repeated runs tell a change.
+    """
+    sources: dict[str, str] = {}
+    for hashes in hashes_by_run:
+        for name, digest in hashes.items():
+            if digest == RESULT or (FILE + name not in sources and _is_here(name, digest)):
+                sources[FILE + name] = digest
+    return sources
+
+
+def _is_here(name: str, digest: str) -> bool:
+    return Path(name).exists() == (digest != MISSING)
+
+
+def changed_file(parts: Iterable[Mapping[str, str]]) -> str | None:
+    """The name of an input that has changed since these parts of a dataset were stored, or None."""
+    files = {item for part in parts for item in part.items() if item[0].startswith(FILE)}
+    results = {name for name, digest in files if digest == RESULT}
+    for name, digest in sorted(files):
+        if name not in results and file_hash(Path(name.removeprefix(FILE))) != digest:
+            return name
+    return None
 
 
 def _hash_named_values(parameters: Sequence[Point]) -> dict[str, str]:

@@ -132,6 +132,8 @@ def _synced(server: ServerView, event: ev.Synced) -> ServerView:
     if snapshots and not snapshots[-1].synced:
         last_synced = [snapshot for snapshot in snapshots if snapshot.synced][-1:]
         snapshots = (*last_synced, replace(snapshots[-1], synced=True))
+        if not (server.disk and server.disk.loses_writes):  # A snapshot begins a new file.
+            server = replace(server, unstored_index=None)
     if server.disk and server.disk.loses_writes and event.last_index > server.synced_index:
         first_index = server.synced_index + 1
         unstored_index = min(first_index, server.unstored_index or first_index)

@@ -52,8 +52,8 @@ class RequestVote(Replaceable, frozen=True, gc=False, array_like=True, tag=True)
     """A candidate requests a vote (§5.2).
 
     Attributes:
-        transferred: Whether the leader asked for this election, so that voters ignore leader
-            stickiness (thesis 4.2.3).
+        transferred: Whether the leader asked for this election, so that voters ignore the leader
+            guard (thesis 4.2.3).
     """
 
     term: Term

@@ -222,7 +222,7 @@ def test_equal_retries_take_one_line(notebook: Page):
     screen = Screen(notebook)
     screen.open("stalled commands")
     screen.check("as it opens", scrolls_logs=True)
-    retries = [line for line in screen.logs_in_view()["lines"] if "retry" in line["note"]]
+    retries = [line for line in screen.logs_in_view()["allLines"] if "retry" in line["note"]]
     likenesses = {(line["command"], line["note"].partition("retry")[2]) for line in retries}
     assert len(likenesses) == len(retries)
     assert {line["command"] for line in retries} == {"SET city Berlin", "SET color green"}

@@ -93,6 +93,13 @@ def slow_seeds_by_open():
         return []
 
 
+def slow_seeds_by_trying():
+    try:
+        return list(pd.read_parquet("slow.parquet").seed)
+    except FileNotFoundError:
+        return []
+
+
 READERS = {
     "pandas": lambda: list(pd.read_parquet("slow.parquet").seed),
     "keyword": lambda: list(pd.read_parquet(path=Path("slow.parquet")).seed),
@@ -101,6 +108,7 @@ READERS = {
 }
 OPTIONAL_READERS = {
     "open": slow_seeds_by_open,
+    "try": slow_seeds_by_trying,
     "Path.exists": lambda: READERS["pandas"]() if Path("slow.parquet").exists() else [],
     "Path.is_file": lambda: READERS["pandas"]() if Path("slow.parquet").is_file() else [],
     "os.path.exists": lambda: READERS["pandas"]() if os.path.exists("slow.parquet") else [],  # noqa: PTH110
@@ -140,21 +148,45 @@ def test_a_file_that_changes_only_a_run_that_is_not_repeated_is_noticed(read, be
 
 
 def test_what_runs_write_or_only_look_for_does_not_stop_a_campaign():
+    def read_table(folder):
+        """A user's function, which reads only one file of its folder."""
+        return Path(folder, "delay.txt").read_text()
+
     def run_and_save(seed):
-        if not Path("out").exists():
-            Path("out").mkdir()
+        if not Path("figures").exists():
+            Path("figures").mkdir()
         assert not Path("never.csv").exists()
         if not Path("out/log.txt").exists():
             Path("out/log.txt").write_text("")
         with Path("out/log.txt").open("a") as log:
             log.write(f"{seed}\n")
+        if not Path("rare.txt").exists() and seed == 4:
+            Path("rare.txt").write_text("Only this run writes it.")
+        assert read_table("out") == "10"
         cluster = Cluster(3, seed)
         pq.write_table(pa.table({"seed": [seed]}), "out/last.parquet")
         assert pq.read_table("out/last.parquet")["seed"].to_pylist() == [seed]
         return cluster
 
+    Path("out").mkdir()
+    Path("out/delay.txt").write_text("10")
     with ThreadPoolExecutor(1) as executor:
-        options = {"path": "rows", "executor": executor, "on_progress": len}
-        for count in (3, 6, 6):
+        options = {"path": "out/rows", "executor": executor, "on_progress": len}
+        for count in (3, 6, 6, 7):
             Path(f"notes{count}.txt").write_text("")
             assert len(campaign(run_and_save, measure, seeds=count, **options)) == count
+
+
+@pytest.mark.parametrize("changed_seed", [5, 33, 62])
+def test_a_deleted_input_of_one_seed_is_noticed(changed_seed):
+    def run_slowly(seed):
+        return Cluster(3, seed, delay_ms=20 if Path(f"slow{seed}.txt").exists() else 10)
+
+    with ThreadPoolExecutor(1) as executor:
+        options = {"seeds": 64, "path": "rows", "executor": executor, "on_progress": len}
+        Path(f"slow{changed_seed}.txt").write_text("")
+        os.utime(f"slow{changed_seed}.txt", (1e9, 1e9))
+        campaign(run_slowly, measure, **options)
+        Path(f"slow{changed_seed}.txt").unlink()
+        with pytest.raises(FileError, match=f"the file slow{changed_seed}"):
+            campaign(run_slowly, measure, **options)

@@ -100,7 +100,7 @@ def pre_vote_refused(run: CoverageState, event: ev.VoteDenied) -> bool:
 
 
 @situation(ev.VoteDenied)
-def leader_stickiness(run: CoverageState, event: ev.VoteDenied) -> bool:
+def leader_guard(run: CoverageState, event: ev.VoteDenied) -> bool:
     """A server refuses a vote or a pre-vote, since it has just heard from a leader
     (thesis 4.2.3).
     """
@@ -159,7 +159,7 @@ ELECTIONS = (
     second_vote_refused,
     vote_refused_for_a_log_behind,
     pre_vote_refused,
-    leader_stickiness,
+    leader_guard,
     two_leaders_at_once,
     step_down_by_check_quorum,
     leader_crashed,

@@ -82,7 +82,7 @@ PLAYS: dict[str, tuple[Play, Play]] = {
     ),
     "vote refused for a log behind": (denied(Reason.LOG_BEHIND), denied(Reason.STALE_TERM)),
     "pre-vote refused": (denied(Reason.LOG_BEHIND, pre_vote=True), denied(Reason.LOG_BEHIND)),
-    "leader stickiness": (denied(Reason.LEADER_HEARD), denied(Reason.STALE_TERM)),
+    "leader guard": (denied(Reason.LEADER_HEARD), denied(Reason.STALE_TERM)),
     "two leaders at once": (
         lambda trace: (elected(trace), trace.elect("S2", 2, by="S3")),
         lambda trace: (elected(trace), trace.follow(2, "S1"), trace.elect("S2", 2, by="S3")),

@@ -5,8 +5,9 @@ from random import Random
 
 import pytest
 from helpers.seeds import seeds
+from msgspec.structs import replace
 
-from raftcore import FIGURE_2, PRODUCTION, RECIPES, Cluster
+from raftcore import FIGURE_2, PRODUCTION, RECIPES, Cluster, by_hand
 from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
 from raftcore.vocabulary.messages import ClientRequest
 from widgets import Lab
@@ -18,6 +19,7 @@ from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.drawer.drawer import checks_note
 from widgets.views.log.log_picture import LogPictureLayout
 from widgets.views.log.logs import lost_wordings
+from widgets.views.narration.narration import NarrationLine
 from widgets.views.ring.ring import ring_state, ring_step
 from widgets.views.ring.words import message_word
 from widgets.views.status.status_line import status_state
@@ -43,18 +45,30 @@ def test_the_logs_do_not_call_both_sides_of_a_partition_cut_off():
     assert labels[-5:] == ["side 1"] * 3 + ["side 2"] * 2
 
 
-@pytest.mark.parametrize("seed", seeds(12, weekly=100))
+@pytest.mark.parametrize("seed", seeds(40, weekly=200))
 def test_a_server_is_said_to_keep_lost_entries_only_if_a_restart_brings_them_back(seed: int):
     random = Random(seed)
     cluster = Cluster(size=3, seed=seed, config=FIGURE_2)
     cluster.client().set("x", 1)
     cluster.run_for(200)
     down, *others = random.sample(cluster.server_ids, 3)
+    if random.random() < 0.4:  # It has lost other writes before, and has got them back.
+        cluster.set_disk(down, loses_writes=True)
+        cluster.client().set("y", 1)
+        cluster.run_for(200)
+        cluster.crash(down)
+        cluster.set_disk(down, loses_writes=False)
+        cluster.restart(down)
+        cluster.run_for(1_000)
     lying = [*others, *[down] * random.randrange(2)]
     for name in lying:
         cluster.set_disk(name, loses_writes=True)
     cluster.client().set("x", 2)
     cluster.run_for(200)
+    if random.random() < 0.4:  # A snapshot stores everything again.
+        cluster.set_disk(down, loses_writes=False)
+        cluster.take_snapshot(down)
+        cluster.run_for(20)
     cluster.crash(*others)
     cluster.crash(down, power_loss=random.random() < 0.7)
     cluster.restart(*others)
@@ -62,7 +76,8 @@ def test_a_server_is_said_to_keep_lost_entries_only_if_a_restart_brings_them_bac
     wordings = lost_wordings(cluster.view)
 
     cluster.restart(down)
-    has_write = any(entry.command == Set("x", "2") for entry in cluster.view.servers[down].log)
+    log = cluster.view.servers[down].log.uncompacted()
+    has_write = any(entry.command == Set("x", "2") for entry in log)
     assert {down in wording for wording in wordings} == {has_write}
 
 
@@ -155,6 +170,29 @@ def test_a_violation_of_either_compared_run_alarms_the_tab_and_is_in_its_panel(i
     assert "Durable" in str(panel["broken"] if is_swapped else panel["compared"])
 
 
+def test_the_panel_learns_of_a_violation_that_only_the_compared_run_has():
+    runs = [RECIPES[name].cluster() for name in ("Leader crash", "Disk that loses writes")]
+    for run in runs:
+        run.run_to(3_000)
+    with Lab(runs[0], playing=False) as lab:
+        lab.compare(runs[1])
+        frame = frame_of(lab)
+    panel = ChecksPanel()
+    assert panel.inputs(frame) != panel.inputs(replace(frame, compared=None))
+
+
+def test_a_deletion_stays_in_the_sentence_while_a_staged_lab_plays_on():
+    cluster = by_hand({"S1": "1 3", "S2": "1 2", "S3": "1"}, senders=["S1"], entries_per_message=1)
+    cluster.time_out("S1")
+    cluster.run_for(5)
+    while cluster.view.servers["S2"].log.term_at(2) == 2:
+        sent = [it.id for it in cluster.view.messages.values() if it.target == "S2"]
+        cluster.release_message(max(sent))
+        cluster.run_for(100)
+    with Lab(cluster, playing=False) as lab:
+        assert "S2 deletes entry 2" in NarrationLine().view_state(frame_of(lab))["text"]
+
+
 @pytest.mark.parametrize(
     "command, word",
     [
@@ -210,5 +248,8 @@ def test_the_history_names_each_crash_and_the_row_of_its_faults(seed: int):
     [bars] = figure.select_traces({"name": "stops"})
     drawn = zip((text.split()[0] for text in bars.text), bars.base, bars.x, strict=True)
     assert list(drawn) == periods
-    assert {"down", "partition"} <= set(figure.layout.yaxis.ticktext)
+    axis = figure.layout.yaxis
+    name_at = dict(zip(axis.tickvals, axis.ticktext, strict=True))
+    assert {name_at[y] for y in bars.y} == {"down"}
+    assert "partition" in name_at.values()
     assert not [trace for trace in figure.data if "lines" in getattr(trace, "mode", "")]

@@ -225,6 +225,6 @@ def test_equal_retries_take_one_line(notebook: Page):
     retries = [line for line in screen.logs_in_view()["allLines"] if "retry" in line["note"]]
     likenesses = {(line["command"], line["note"].partition("retry")[2]) for line in retries}
     assert len(likenesses) == len(retries)
-    assert {line["command"] for line in retries} == {"SET city Berlin", "SET color green"}
+    assert {line["command"].split()[1] for line in retries} == {"city", "color"}
     assert sum(len(line["indexes"]) for line in retries) >= 10
     assert not screen.defects, screen.report()

@@ -93,12 +93,14 @@ def test_only_files_that_git_tracks_are_published():
     assert {file.parent for file in files} == {ROOT}
 
 
-def test_the_links_of_a_story_hide_what_its_steps_hide():
+def test_the_links_of_a_story_hide_what_its_steps_hide(visit):
     for name, story in (("index.html", raft_in_five_minutes()), ("figure-8.html", figure_8())):
-        page = (SITE / name).read_text(encoding="utf-8")
-        links = re.findall(r'"link":"(lab/#[^"]+)"', page)
-        hidden = [SharedRun.read(link).hide_fates for link in links]
-        assert hidden == [step.hide_fates for step in story.steps]
+        page = visit(name)
+        for number, step in enumerate(story.steps, 1):
+            page.goto(f"{name}#{number}")
+            expect(page.get_by_text(f"{number} of {len(story.steps)}", exact=True)).to_be_visible()
+            link = page.get_by_role("link", name="Open the whole lab").get_attribute("href")
+            assert SharedRun.read(link).hide_fates == step.hide_fates, (name, number)
 
 
 def test_each_link_leads_to_a_file_of_the_site_and_nothing_is_loaded_from_elsewhere():

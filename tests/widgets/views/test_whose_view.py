@@ -93,7 +93,7 @@ def test_the_banner_leads_with_a_write_that_wiped_disks_have_lost(size: int, spa
     cluster.run_for(span_ms)
     with Lab(cluster, playing=False) as lab:
         state = status_state(frame_of(lab))
-        assert re.match(r"Gone from every log: SET paid yes.*Monotonic Term", state["notice"])
+        assert re.match(r"Gone from every log: SET paid yes[^.]*\. S\d .*wiped", state["notice"])
         assert state["is_violation"]
         handle_command(lab._player, {"type": "Dismiss"})
         state = status_state(frame_of(lab))

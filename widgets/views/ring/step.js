@@ -15,6 +15,7 @@ import {
   translateTo,
 } from "./geometry.js";
 import { reservedBoxes } from "./layout.js";
+import { linkOf } from "./routes.js";
 
 /** @import { Box, Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
@@ -111,20 +112,24 @@ function withArrows(flights, routes) {
   return flights.filter((it) => it.part === "named" && isBetweenServers(it));
 }
 
-/** @typedef {{ id: number, head: Box, shaft: Point[] }} ArrowPlace */
+/** @typedef {{ link: string, head: Box, shaft: Point[] }} ArrowPlace */
 
 /**
  * Where the arrow of each message is, so that labels can leave it in sight.
  * @param {FlightState[]} flights @param {Routes} routes @returns {ArrowPlace[]}
  */
 export function arrowPlaces(flights, routes) {
-  return withArrows(flights, routes).map(({ id, source, target }) => {
-    const path = pathBetween(routes.ring, source, target);
+  return withArrows(flights, routes).map((flight) => {
+    const path = pathBetween(routes.ring, flight.source, flight.target);
     const length = Math.ceil((path.end - path.start) / SHAFT_STEP_PX);
     const shaft = Array.from({ length }, (_, step) =>
       pointAlong(path, path.start + step * SHAFT_STEP_PX),
     );
-    return { id, head: boxAround(pointAlong(path, path.end - HEAD.width / 2), HEAD), shaft };
+    return {
+      link: linkOf(flight),
+      head: boxAround(pointAlong(path, path.end - HEAD.width / 2), HEAD),
+      shaft,
+    };
   });
 }
 

@@ -26,7 +26,9 @@ def step_notes(view: ClusterView, subject: Subject) -> dict[ServerId, list[str]]
     has_ticks = count_state(view, count) is not None
     is_told = count and (count.purpose == "read" or (count.purpose == "entry" and has_ticks))
     if count and (count.is_decisive or is_told):
-        word = "votes" if count.purpose == "election" else "confirmed"
+        word = "confirmed"
+        if count.purpose == "election":  # A joint count ends with the word "voters".
+            word = "voted" if len(count.tally.groups) > 1 else "votes"
         notes[count.server] = [voters_text(count.tally), word]
     if vote := subject.vote:
         notes[vote.server] = ["votes", f"for {vote.candidate}"]

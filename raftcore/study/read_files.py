@@ -86,7 +86,7 @@ def _input_hash(file: Path, start_s: float) -> str:
 
 
 def file_hash(file: Path) -> str:
-    """A hash of the contents, MISSING, or "" if it is no ordinary file or folder that can be read."""
+    """A hash of the contents, MISSING, or "" if it is not a readable file or folder."""
     try:
         if file.is_dir():
             parts = sorted(

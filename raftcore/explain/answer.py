@@ -166,7 +166,11 @@ def _minority_clause(view: ClusterView, side: Sequence[Address]) -> str:
     servers = [name for name in side if name in view.servers]
     if clients := [name for name in side if name not in servers]:
         return f"The partition leaves {names_text(clients)} with only {names_text(servers)}"
-    return clause(servers, "is cut off from the other servers")
+    others = view.servers.keys() - servers
+    if all(is_cut(view, name, other) for name in servers for other in others):
+        return clause(servers, "is cut off from the other servers")
+    voters = [name for name in view.configuration.all_voters if name not in servers]
+    return clause(servers, f"is cut off from {names_text(voters)}")
 
 
 def _too_few(view: ClusterView, addresses: Iterable[Address]) -> str:

@@ -16,6 +16,7 @@ FIXED_PARTS = [*range(6), "staged"]
 """Between them, these runs have every kind of claim."""
 
 RARE_SEEDS = {
+    500426: "a server that is cut off from the voters reaches a server that is none",
     100208: "a server restarts with an empty disk, and refuses a vote at once",
     100388: "a voter refuses a rival while its vote waits for a sync",
     1020: "a rival starts its election between the winner's start and the leader's step down",

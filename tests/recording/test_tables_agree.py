@@ -1,7 +1,7 @@
 """On harsh runs, each derived cell equals what the views, or the rows that it sums up, say.
 
-The meanings are those of docs/use/reference/tables.md. The views are folded from the events by other
-code than the tables.
+The meanings are those of docs/use/reference/tables.md. The views are folded from the events by
+other code than the tables.
 """
 
 from functools import cache

@@ -238,7 +238,7 @@ def test_the_notes_that_a_low_window_leaves_out_are_in_tooltips():
         assert "3 of 20 keys differ" in texts(resized(plot, 400))
         boxes = plot.figure.select_traces({"name": "boxes"})
         tooltips = " ".join(text for trace in boxes for text in trace.hovertext).replace("<br>", "")
-        for note in ("hollow L", "apply 6 committed entries"):
+        for note in ("hollow L", "applied 6 committed entries"):
             assert note not in texts(plot)
             assert note in tooltips
 

@@ -12,6 +12,8 @@ const CONTEXTS = [30, 18, 10, 3];
 const LONGEST_WORD = 12;
 /** Only a record keeps more than this many differing characters. A click shows the others. */
 const LONGEST_DIFFERENCE = 100;
+/** In narrow columns, that many would fill the table. */
+const SHORT_DIFFERENCES = [50, 25];
 /** The name of a field in a record's brief, or the mark for its equal fields (differing_fields.py). */
 const FIELD_EDGE = /((?:^|, )[^\s:,"]+: |, …$)/;
 const FIELD_NAME = /^[^\s:,"]+: $/;
@@ -25,9 +27,22 @@ const WORD_START = /(?<=[ /:_=&]|\w-)\S|[\u2e80-\ud7ff]/gu;
 export function excerptsOf(texts) {
   const excerpts = CONTEXTS.map((context) => texts.map((parts) => excerptOf(parts, context)));
   const shortest = excerpts[excerpts.length - 1];
-  const areDistinct = (/** @type {string[][]} */ way) =>
-    new Set(way.map((parts) => parts.join(""))).size === texts.length;
   return [texts, ...[...excerpts, withOneName(shortest)].filter(areDistinct)];
+}
+
+/**
+ * Still shorter ways, which keep only as much of a long difference as tells the texts apart.
+ * @param {string[][]} texts @returns {string[][][]}
+ */
+export function beginningsOf(texts) {
+  const context = CONTEXTS[CONTEXTS.length - 1];
+  const ways = SHORT_DIFFERENCES.map((room) => texts.map((it) => excerptOf(it, context, room)));
+  return ways.filter(areDistinct);
+}
+
+/** @param {string[][]} texts */
+function areDistinct(texts) {
+  return new Set(texts.map((parts) => parts.join(""))).size === texts.length;
 }
 
 /** If records differ in one field, only the first needs its name. @param {string[][]} texts */
@@ -41,11 +56,11 @@ function withOneName(texts) {
 }
 
 /** @param {string[]} parts @param {number} context */
-function excerptOf(parts, context) {
+function excerptOf(parts, context, longestDifference = LONGEST_DIFFERENCE) {
   if (parts.length === 1) return parts;
   const isRecord = parts[0].search(FIELD_EDGE) === 0;
   const excerpt = [];
-  let room = isRecord ? Infinity : LONGEST_DIFFERENCE;
+  let room = isRecord ? Infinity : longestDifference;
   for (const [place, part] of parts.entries()) {
     if (place % 2 === 0) {
       excerpt.push(shortenShared(part, context, place < parts.length - 1));

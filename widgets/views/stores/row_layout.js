@@ -1,8 +1,8 @@
 // Lays out the row of one key in the columns of table_plan.js. A row has one line, and its texts are
-// cut to fit. But if its values differ, then its key and their differences are never cut: they wrap
-// in their columns, and a long key may take a line of its own.
+// cut to fit. But if its values differ, then its key and their differences wrap in their columns,
+// and a long key may take a line of its own.
 
-import { excerptsOf } from "./excerpts.js";
+import { beginningsOf, excerptsOf } from "./excerpts.js";
 import { restOf } from "./key_pattern.js";
 import { squeezeKey, squeezeValue } from "./squeeze.js";
 import { differ, SMALL_PX, valuesOf } from "./table_plan.js";
@@ -14,6 +14,8 @@ import { STORES } from "./texts.js";
 const TAG_PADDING_PX = 11;
 /** In less room, the beginning of a value says nothing. */
 const MIN_BEGINNING_PX = 48;
+/** A difference that needs more lines loses its end, so that other keys stay in sight. */
+const MOST_LINES = 6;
 /** Wrapped text is harder to read, so each wrap counts as this much of a further line. */
 const WRAP_WEIGHT = 0.3;
 
@@ -66,14 +68,20 @@ class DifferingRow {
 
   /** The longest texts that need no more lines than the shortest, or than are free anyway. */
   bestLayout() {
-    const ways = excerptsOf(this.distinctValues.map((value) => this.plan.partsOf(value)));
-    const layouts = ways.map((texts) => {
-      const cells = this.cellsOf(texts);
-      const [beside, above] = [false, true].map((hasKeyAbove) => this.layoutOf(cells, hasKeyAbove));
-      return above.cost < beside.cost ? above : beside;
-    });
+    const texts = this.distinctValues.map((value) => this.plan.partsOf(value));
+    const layouts = excerptsOf(texts).map((way) => this.cheapestLayout(way));
     const lines = Math.max(this.plan.freeLines, Math.min(...layouts.map((it) => it.lines)));
-    return layouts.find((layout) => layout.lines <= lines) ?? layouts[0];
+    const whole = layouts.find((layout) => layout.lines <= lines) ?? layouts[0];
+    if (whole.lines <= MOST_LINES) return whole;
+    const cutLayouts = beginningsOf(texts).map((way) => this.cheapestLayout(way));
+    return cutLayouts.find((layout) => layout.lines <= MOST_LINES) ?? cutLayouts.at(-1) ?? whole;
+  }
+
+  /** @param {string[][]} texts One for each distinct value. */
+  cheapestLayout(texts) {
+    const cells = this.cellsOf(texts);
+    const [beside, above] = [false, true].map((hasKeyAbove) => this.layoutOf(cells, hasKeyAbove));
+    return above.cost < beside.cost ? above : beside;
   }
 
   /** @param {(Cell & { lines: number })[]} cells @param {boolean} hasKeyAbove */

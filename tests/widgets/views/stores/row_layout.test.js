@@ -117,3 +117,14 @@ test("a cut record ends in no half number, and marks the fields that it leaves o
   for (let length = 1; length < 22; length++)
     assert.match(squeezeValue("qty: 131, price: 40.99", [], within(length)), /…$/);
 });
+
+test("a long difference in a narrow column loses its end, unless only that tells it apart", () => {
+  const long = "long ".repeat(19);
+  const textsOf = (/** @type {string[]} */ values) =>
+    rowsOf({ note: values.map((value) => ["", value]) }).rows[0].cells.map(({ parts }) => parts[1]);
+  const [first, ...others] = textsOf([long, "free", "pro"]);
+  assert.ok(first.length < 60 && isExcerpt(first, long), first);
+  assert.deepEqual(others, ["free", "pro"]);
+  const similar = [`${long}a`, `${long}b`, "pro"];
+  assert.deepEqual(textsOf(similar), similar);
+});

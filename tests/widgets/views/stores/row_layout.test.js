@@ -121,7 +121,9 @@ test("a cut record ends in no half number, and marks the fields that it leaves o
 test("a long difference in a narrow column loses its end, unless only that tells it apart", () => {
   const long = "long ".repeat(19);
   const textsOf = (/** @type {string[]} */ values) =>
-    rowsOf({ note: values.map((value) => ["", value]) }).rows[0].cells.map(({ parts }) => parts[1]);
+    rowsOf({ note: values.map((value) => ["", value]) }, 150).rows[0].cells.map(
+      ({ parts }) => parts[1],
+    );
   const [first, ...others] = textsOf([long, "free", "pro"]);
   assert.ok(first.length < 60 && isExcerpt(first, long), first);
   assert.deepEqual(others, ["free", "pro"]);

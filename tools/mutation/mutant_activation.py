@@ -17,6 +17,9 @@ from types import FunctionType
 from tools.mutation.functions import Function
 from tools.mutation.mutant_generation import Mutant
 
+RECORDER = "__record_call_for_mutants__"
+"""A name that this adds to each module, so it must not be one of the module's own."""
+
 called_labels: set[str] = set()
 """The labels of the functions that were called since `record_calls`."""
 
@@ -51,10 +54,10 @@ class ImportedFunctions:
     def record_calls(self) -> None:
         """Make each function add its label to `called_labels` when any thread calls it."""
         for function, original in self._objects.items():
-            original.__globals__["_note_call"] = called_labels.add
+            original.__globals__[RECORDER] = called_labels.add
             module = ast.parse(function.class_line + function.source)
             definition = module.body[0].body[0] if function.owner else module.body[0]
-            definition.body[:0] = ast.parse(f"_note_call({function.label!r})").body
+            definition.body[:0] = ast.parse(f"{RECORDER}({function.label!r})").body
             self._replace(function, module)
         self.clear_caches()
 

@@ -3,6 +3,7 @@
 from bisect import bisect_right
 from itertools import pairwise
 
+import pandas as pd
 import pytest
 from helpers.answers import answer_to
 from helpers.recorded_runs import SEEDS, every_run, run_of
@@ -402,3 +403,44 @@ def test_a_majority_that_waits_for_a_snapshot_is_an_outage() -> None:
     last = cluster.recording.outages.iloc[-1]
     assert (last["cause"], last["next_leader"]) == ("majority waits for a snapshot", leader)
     assert 2_000 < answer.latency_ms - 200 < last["duration_ms"] < answer.latency_ms
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_an_outage_has_no_next_leader_while_a_transfer_still_fails(seed: int) -> None:
+    cluster = led_by(seed=seed)
+    leader, target = cluster.leader, cluster.followers[0]
+    cluster.crash(target)
+    cluster.transfer_leadership(target)
+    cluster.run_until(lambda cluster: not cluster.view.servers[leader].transfer)
+    cluster.transfer_leadership(target)
+    cluster.run_for(100)
+    *_, outage = cluster.recording.outages.itertuples()
+    assert (outage.cause, outage.leader, outage.open) == ("commits stalled", leader, True)
+    assert pd.isna(outage.next_leader)
+
+
+@pytest.mark.parametrize("sync_ms", [0, 5, 30])
+def test_a_sync_that_fails_is_not_called_stuck(sync_ms: float) -> None:
+    cluster = led_by(config=Config(sync_ms=sync_ms))
+    cluster.set_disk(cluster.leader, sync_fails=True)
+    cluster.submit("SET x 1")
+    cluster.run_for(1000)
+    assert list(cluster.recording.outages["cause"]) == ["start", "leader halted"]
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_crash_at_the_moment_of_an_election_begins_another_outage(seed: int) -> None:
+    cluster = led_by(size=5, seed=seed)
+    leaders = [cluster.leader]
+    cluster.crash(leaders[0])
+
+    def elected(cluster: Cluster) -> list[str]:
+        return [it.id for it in cluster.servers.values() if it.alive and it.role == "leader"]
+
+    cluster.run_until(lambda cluster: bool(elected(cluster)))
+    leaders += elected(cluster)
+    cluster.crash(leaders[1])
+    cluster.run_for(1000)
+    outages = cluster.recording.outages.iloc[1:]
+    assert list(outages["leader"]) == leaders
+    assert list(outages["fault"]) == [1, 2]

@@ -255,6 +255,8 @@ def test_entries_have_their_times_of_commit_and_application(seed: int) -> None:
     for event in cluster.trace:
         if isinstance(event, ev.Committed):
             committed[event.server].append((event.at_ms, event.index))
+        elif isinstance(event, ev.SnapshotInstalled):  # it has only committed entries (§7)
+            committed[event.server].append((event.at_ms, event.last_included_index))
         elif isinstance(event, ev.Applied):
             applied[event.server, event.index].append(event.at_ms)
     for row in cluster.recording.log.itertuples():
@@ -496,3 +498,23 @@ def test_a_read_has_a_read_index_but_no_entry() -> None:
     assert (read["operation"], read["result"], read["read_index"]) == ("get", 1, answer.index)
     assert cluster.recording.operations["index"].isna().tolist() == [False, True]
     assert format_command(Get("x")) not in set(cluster.recording.log["command"].dropna())
+
+
+@pytest.mark.parametrize("stale", ["S1", "S2", "S4"])
+def test_a_snapshot_removes_no_committed_entry_whatever_other_logs_have(stale: str) -> None:
+    logs = dict.fromkeys(["S1", "S2", "S3", "S4", "S5"], "1 3") | {stale: "1 2"}
+    cluster = Cluster(5, seed=1, logs=logs, snapshot_every=4)
+    cluster.crash(stale)
+    cluster.time_out("S5")
+    cluster.run_until(lambda cluster: cluster.servers["S3"].commit_index >= 2)
+    cluster.restart(stale)
+    cluster.isolate(stale)
+    cluster.partition([stale], ["S3"])
+    for value in range(10):
+        cluster.client().set("x", value)
+    cluster.partition([stale])
+    cluster.run_for(2000)
+    (first, *_) = (it for it in cluster.trace if type(it) is ev.SnapshotInstalled)
+    assert (first.server, first.kept) == ("S3", False)
+    log = cluster.recording.log
+    assert log.loc[log["committed_at_ms"].notna(), "removed_by"].isna().all()

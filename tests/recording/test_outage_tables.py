@@ -435,7 +435,8 @@ def test_a_crash_at_the_moment_of_an_election_begins_another_outage(seed: int) -
     cluster.crash(leaders[0])
 
     def elected(cluster: Cluster) -> list[str]:
-        return [it.id for it in cluster.servers.values() if it.alive and it.role == "leader"]
+        servers = cluster.servers.values()
+        return [server.id for server in servers if server.alive and server.role == "leader"]
 
     cluster.run_until(lambda cluster: bool(elected(cluster)))
     leaders += elected(cluster)

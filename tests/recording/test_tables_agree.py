@@ -229,11 +229,13 @@ def test_leaderships_are_the_periods_in_which_the_views_have_that_leader(seed: i
         elif new.role is Role.LEADER and new.commit_index > old.commit_index:
             periods[name, new.current_term][4] = new.commit_index
     columns = "leader term from_ms to_ms ended_by later_term commit_index"
-    assert rows(seed, "leaderships", columns) == [(*key, *it) for key, it in periods.items()]
+    assert rows(seed, "leaderships", columns) == [(*key, *span) for key, span in periods.items()]
 
     end_ms = run_of(seed).now_ms
     for term, from_ms, to_ms, stale_ms in rows(seed, "leaderships", "term from_ms to_ms stale_ms"):
-        later_ms = min((it[0] for (_, other), it in periods.items() if other > term), default=inf)
+        later_ms = min(
+            (span[0] for (_, other), span in periods.items() if other > term), default=inf
+        )
         assert stale_ms == overlap_ms(later_ms, end_ms, [(from_ms, to_ms)])
 
 
@@ -326,7 +328,9 @@ def test_removals_are_what_leaves_the_logs_of_the_views(seed: int):
         held = range(old.base_index + 1, old.last_index + 1)
         is_replaced = type(event) is ev.SnapshotInstalled and not event.kept
         gone = [
-            it for it in held if it > new.last_index or (it > new.base_index and new[it] != old[it])
+            index
+            for index in held
+            if index > new.last_index or (index > new.base_index and new[index] != old[index])
         ]
         compacted = [index for index in held if index <= new.base_index]
         if is_replaced:

@@ -508,13 +508,12 @@ def test_a_snapshot_removes_no_committed_entry_whatever_other_logs_have(stale: s
     cluster.time_out("S5")
     cluster.run_until(lambda cluster: cluster.servers["S3"].commit_index >= 2)
     cluster.restart(stale)
-    cluster.isolate(stale)
     cluster.partition([stale], ["S3"])
     for value in range(10):
         cluster.client().set("x", value)
     cluster.partition([stale])
     cluster.run_for(2000)
-    (first, *_) = (it for it in cluster.trace if type(it) is ev.SnapshotInstalled)
+    first = next(event for event in cluster.trace if type(event) is ev.SnapshotInstalled)
     assert (first.server, first.kept) == ("S3", False)
     log = cluster.recording.log
     assert log.loc[log["committed_at_ms"].notna(), "removed_by"].isna().all()

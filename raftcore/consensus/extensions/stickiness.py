@@ -1,4 +1,4 @@
-"""The leader guard, or stickiness (thesis 4.2.3): who hears from a leader does not vote."""
+"""The leader guard (thesis 4.2.3): a server that hears from a leader does not vote."""
 
 from raftcore.consensus.extensions.reads import confirm_rounds
 from raftcore.consensus.state import NodeState

@@ -186,7 +186,7 @@ def test_a_deletion_stays_in_the_sentence_while_a_staged_lab_plays_on():
     cluster.time_out("S1")
     cluster.run_for(5)
     while cluster.view.servers["S2"].log.term_at(2) == 2:
-        sent = [it.id for it in cluster.view.messages.values() if it.target == "S2"]
+        sent = [message.id for message in cluster.view.messages.values() if message.target == "S2"]
         cluster.release_message(max(sent))
         cluster.run_for(100)
     with Lab(cluster, playing=False) as lab:

@@ -76,7 +76,7 @@ function withBestBend(links, straightPath, ring, obstacles) {
  */
 function isBehindServer(path, ring) {
   const servers = [...ring.positions.values()];
-  const touchedCount = servers.filter((it) => distanceToPath(it, path) < ring.disc).length;
+  const touchedCount = servers.filter((server) => distanceToPath(server, path) < ring.disc).length;
   return touchedCount > 2 && sideAround(path, ring) !== undefined;
 }
 

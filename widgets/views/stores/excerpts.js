@@ -12,7 +12,7 @@ const CONTEXTS = [30, 18, 10, 3];
 const LONGEST_WORD = 12;
 /** Only a record keeps more than this many differing characters. A click shows the others. */
 const LONGEST_DIFFERENCE = 100;
-/** In narrow columns, that many would fill the table. */
+/** The numbers of differing characters to try in a narrow column. */
 const SHORT_DIFFERENCES = [50, 25];
 /** The name of a field in a record's brief, or the mark for its equal fields (differing_fields.py). */
 const FIELD_EDGE = /((?:^|, )[^\s:,"]+: |, …$)/;
@@ -36,7 +36,9 @@ export function excerptsOf(texts) {
  */
 export function beginningsOf(texts) {
   const context = CONTEXTS[CONTEXTS.length - 1];
-  const ways = SHORT_DIFFERENCES.map((room) => texts.map((it) => excerptOf(it, context, room)));
+  const ways = SHORT_DIFFERENCES.map((room) =>
+    texts.map((parts) => excerptOf(parts, context, room)),
+  );
   return ways.filter(areDistinct);
 }
 

@@ -6,6 +6,7 @@ from importlib import import_module
 
 import pytest
 from helpers.needs import needs_posix
+from helpers.recorded_runs import plain
 
 from raftcore import Cluster, Recording
 from raftcore.checks import why_no_leader, why_not_committed
@@ -125,6 +126,21 @@ def test_a_recording_has_labels_and_fields_and_removes_no_entries(tmp_path):
     assert run.removals.empty
     assert set(run.log.command) == {"OPEN SESSION", "SET x 1"}
     assert len(run.leaderships) == 1
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_the_table_of_servers_knows_only_who_leads_and_who_is_down(seed):
+    cluster = Cluster(size=3, seed=seed, node=OpaqueRaft)
+    cluster.start_nemesis("crash", every_ms=700, leader_share=1)
+    cluster.run_for(3_000)
+    rows = plain(cluster.recording.servers[["from_ms", "server", "role"]])
+    for from_ms, name, role in rows:
+        view = cluster.trace.view_at(from_ms)
+        if not view.servers[name].alive:
+            assert role == "down"
+        else:
+            assert role == ("leader" if name in view.leaders else None)
+    assert {role for _, _, role in rows} == {"down", "leader", None}
 
 
 def test_a_correct_one_raises_no_alarm_and_the_rest_is_not_checked():

@@ -262,6 +262,29 @@ def test_an_election_without_a_winner_ends_with_its_candidates_or_a_later_one(se
         assert (to_ms or inf) == (won_at_ms or end_ms)
 
 
+def test_a_round_of_pre_votes_lasts_while_the_views_count_them(seed: int):
+    expected = []
+    open_rounds = {}
+    for event, before, after in steps(seed):
+        name = getattr(event, "server", None)
+        if name in open_rounds:
+            had_pre_votes = before.servers[name].pre_votes
+            pre_votes = after.servers[name].pre_votes
+            if had_pre_votes and not (pre_votes and after.servers[name].alive):
+                open_rounds.pop(name)["to_ms"] = event.at_ms
+            else:
+                open_rounds[name]["granted"] = len(pre_votes)
+        if type(event) is ev.PreVoteStarted:
+            next_term = after.servers[name].current_term + 1
+            row = {"server": name, "term": next_term, "from_ms": event.at_ms}
+            open_rounds[name] = row | {"to_ms": None, "granted": 0}
+            expected.append(open_rounds[name])
+    cluster = run_of(seed)
+    assert bool(expected) == cluster.config.pre_vote
+    table = cluster.recording.pre_votes[["server", "term", "from_ms", "to_ms", "granted"]]
+    assert plain(table) == [tuple(row.values()) for row in expected]
+
+
 def test_a_fault_knows_the_leader_that_it_hit_and_its_longest_gap(seed: int):
     cluster = run_of(seed)
     leaderships = rows(seed, "leaderships", "leader from_ms to_ms")

@@ -62,6 +62,7 @@ PLACES = {
     "named tuple": "class A(typing.NamedTuple):\n size: object = VALUE\nrun = lambda _: A()",
     "enum": "class A(enum.Enum):\n SIZE = [VALUE]\nrun = lambda _: A.SIZE",
     "generic": "class A(typing.Generic[typing.TypeVar('T')]):\n size = VALUE\nrun = lambda _: A",
+    "type alias": "type Size = VALUE\nrun = lambda _: Size.__value__",
     "cycle": "SIZES = [VALUE]\nSIZES.append(SIZES)\nrun = lambda _: SIZES",
     "module": "import settings\nrun = lambda _: settings.SIZE---SIZE = VALUE",
     "set in module": "import settings\nsettings.SIZE = VALUE\nrun = lambda _: settings.SIZE---",
@@ -132,6 +133,13 @@ def test_a_change_is_noticed_wherever_it_is(place: str, seed: int, folder: Path,
             first = hashes_of(script(place, value, 3), folder)
             assert hashes_of(script(place, value, 3), folder, cell=9) == first
             assert hashes_of(script(place, value, 7), folder)["run"] != first["run"]
+
+
+def test_a_function_with_the_same_name_from_another_library_is_noticed(folder: Path):
+    text = "from LIBRARY import sqrt\nrun = lambda seed: sqrt(seed)"
+    libraries = ("math", "cmath", "numpy")
+    hashes = {hashes_of(text.replace("LIBRARY", name), folder)["run"] for name in libraries}
+    assert len(hashes) == len(libraries)
 
 
 def hashes_of_all_scripts(folder: Path) -> dict[str, dict[str, str]]:

@@ -159,7 +159,7 @@ FOUND_BEFORE = {
     "47": 1_000_014,
     "20": 2_000_919,
     "28": 2_002_590,
-    "15": 1_198,
+    "15": 2_499,
 }
 """Seeds with which a hunt has found each bug but 27c. The search begins there."""
 

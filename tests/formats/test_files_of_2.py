@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from raftcore import Cluster, Recording, Scenario, diff
+from raftcore.cluster.api.shared_run import SharedRun
 from raftcore.course import score, verify
 from raftcore.course.predictions.saved_answers import load_answers
 from raftcore.course.student_seed import student_seed
@@ -45,17 +46,37 @@ def run_of_2_1() -> Cluster:
     return cluster
 
 
+def run_of_2_2() -> Cluster:
+    """Every extension is switched, and a snapshot goes to a follower that does not answer."""
+    cluster = Cluster(size=3, seed=7)
+    cluster.client().set("city", "Oslo")
+    follower = cluster.followers[0]
+    cluster.set_config(pre_vote=True, check_quorum=True, fast_backtracking=False, snapshot_every=4)
+    cluster.isolate(follower)
+    for number in range(10):
+        cluster.client().set("stock", number)
+    cluster.run_for(600)
+    cluster.set_config(leader_guard=False)
+    cluster.heal()
+    cluster.run_until_converged()
+    return cluster
+
+
 def is_in_flight(cluster: Cluster, source: str, target: str) -> bool:
     messages = cluster.view.messages.values()
     return any((message.source, message.target) == (source, target) for message in messages)
 
 
-SCRIPTED_RUNS = {"2.0.0": run_of_2_0, "2.1.0": run_of_2_1}
+SCRIPTED_RUNS = {"2.0.0": run_of_2_0, "2.1.0": run_of_2_1, "2.2.0": run_of_2_2}
 every_release = pytest.mark.parametrize("release", SCRIPTED_RUNS)
 
 
 def file_of(release: str, name: str) -> Path:
     return Path(__file__).with_name(f"written_by_{release}") / name
+
+
+def as_opened(release: str, scenario: Scenario) -> Scenario:
+    return with_former_snapshots(scenario) if release in ("2.0.0", "2.1.0") else scenario
 
 
 @every_release
@@ -66,7 +87,7 @@ def test_the_same_seed_and_calls_give_the_recording_the_scenario_and_the_link(re
     assert diff(cluster, run) is None
     assert diff(cluster, Cluster.from_url(link)) is None
     assert cluster.scenario == run.scenario
-    assert Scenario.load(file_of(release, "scenario.json")) == with_former_snapshots(run.scenario)
+    assert Scenario.load(file_of(release, "scenario.json")) == as_opened(release, run.scenario)
 
 
 @every_release
@@ -74,7 +95,7 @@ def test_the_answer_keeps_its_score_and_its_scenario(release: str) -> None:
     file = file_of(release, "answers.json")
     assert score(file).right == 1
     (answer,) = load_answers(file)
-    assert answer.scenario == with_former_snapshots(SCRIPTED_RUNS[release]().scenario)
+    assert answer.scenario == as_opened(release, SCRIPTED_RUNS[release]().scenario)
 
 
 def test_the_leader_goes_back_one_entry_for_each_refusal() -> None:
@@ -93,6 +114,17 @@ def test_the_workload_shares_the_key_of_the_client() -> None:
 def test_the_command_of_a_client_that_was_cut_off_is_unsent() -> None:
     operations = Recording.load(file_of("2.1.0", "run.parquet")).operations
     assert dict(operations[["client", "outcome"]].values) == {"C1": "unsent", "C2": "ok"}
+
+
+def test_the_switches_and_the_hidden_fates_are_kept() -> None:
+    link = file_of("2.2.0", "link.txt").read_text(encoding="utf-8").strip()
+    assert SharedRun.read(link).hide_fates
+    config = Cluster.from_url(link).config
+    assert (config.pre_vote, config.check_quorum, config.overload_protection) == (True, True, True)
+    assert (config.leader_guard, config.fast_backtracking) == (False, False)
+    assert config.snapshot_every == 4
+    messages = Recording.load(file_of("2.2.0", "run.parquet")).messages
+    assert {"InstallSnapshot", "PreVote"} <= set(messages["kind"])
 
 
 def test_a_solved_challenge_keeps_its_points_and_is_not_overwritten(tmp_path: Path) -> None:

@@ -36,6 +36,7 @@ class Scanner:
         self._share = share
         self._refusals_left = {}
         self.refusals = 0
+        monkeypatch.setattr("raftcore._support.held_files.RETRY_S", 0)  # it counts attempts
         for name in ("replace", "rename", "unlink"):
             monkeypatch.setattr(os, name, self._reluctant(getattr(os, name)))
         real_open = io.open

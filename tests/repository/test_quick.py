@@ -26,3 +26,9 @@ def test_no_line_can_be_the_start_of_another_name():
     """pytest deselects by prefix: with "tests/cli", neither command would run "tests/client"."""
     for line in LINES:
         assert line.endswith(("/", ".py", "]")), "name a folder/, a file.py or a test[case]"
+
+
+def test_each_package_has_a_folder_of_tests():
+    packages = [path.parent.name for path in TESTS.parent.glob("raftcore/*/__init__.py")]
+    assert packages
+    assert [name for name in packages if not (TESTS / name).is_dir()] == []

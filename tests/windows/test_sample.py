@@ -19,12 +19,14 @@ facts/test_steps_by_spying.py
 formats/test_released_files.py
 fuzz/reports/test_story.py
 modelcheck/test_bfs.py
+narration/test_narration.py
 nodes/test_node.py
 recording/test_parquet_file.py
 server/test_server.py
 statemachine/test_store.py
 storage/test_wal_format.py
 study/test_folder_names.py
+texts/test_format.py
 told_runs/test_points.py
 trace/test_identity.py
 user_code/common/test_timeout.py

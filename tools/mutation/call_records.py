@@ -17,7 +17,7 @@ from tools.mutation.functions import Function
 from tools.mutation.mutant_activation import ImportedFunctions, called_labels
 
 TESTS = Path("tests")
-NEED_A_BROWSER = (TESTS / "browser", TESTS / "site")
+NEED_A_BROWSER = (TESTS / "browser", TESTS / "site", TESTS / "windows")
 MAX_CASES_S = 1.5
 """Once the cases of a parametrized test have used this processor time, the others are left out."""
 MAX_TEST_S = 300

@@ -10,6 +10,7 @@ from solutions.plain_raft import PlainRaft
 
 from raftcore import PRODUCTION, RECIPES, Cluster, Config
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.told_runs.layout import describe_logs
 from widgets import Story
 
 
@@ -345,3 +346,20 @@ def test_the_faults_of_a_live_cluster_are_told():
         cluster.restart("S1")
         asyncio.run(write_city(cluster))
         assert told(cluster.recording) == Mentions("leads term … S1 crashes … S1 is restarted")
+
+
+def test_a_story_says_what_a_violation_is():
+    cluster = Cluster(size=3)
+    cluster.client().set("city", "Oslo")
+    name = cluster.leader
+    cluster.crash(name)
+    cluster.wipe(name)
+    cluster.restart(name)
+    assert cluster.violations[0].sentence.removesuffix(".") in told(cluster)
+
+
+def test_a_long_log_is_described_by_its_last_entry():
+    cluster = Cluster(logs={"S1": [1] * 30 + [3], "S2": [1, 2], "S3": []})
+    assert describe_logs(cluster.view) == Mentions(
+        'S1 has a log that ends with entry 31 of term 3; S2 has "1 2"; S3 has an empty log'
+    )

@@ -119,3 +119,15 @@ def test_forks_files_and_links_repeat_the_loss(tmp_path: Path) -> None:
     for copy in (cluster.fork(), Cluster.from_scenario(run.scenario), Cluster.from_url(link)):
         copy.run_to(cluster.now_ms)
         assert copy.violations == cluster.violations
+
+
+@pytest.mark.parametrize("snapshot_every", [0, 2])
+def test_the_view_of_a_wiped_server_has_nothing_of_its_disk(snapshot_every: int):
+    cluster = Cluster(size=3, snapshot_every=snapshot_every)
+    cluster.client().set("city", "Oslo")
+    name = cluster.leader
+    cluster.crash(name)
+    cluster.wipe(name)
+    server = cluster.view.servers[name]
+    assert (server.current_term, server.voted_for) == (0, None)
+    assert (server.log.last_index, server.synced_index, server.snapshots) == (0, 0, ())

@@ -252,6 +252,7 @@ def test_the_answer_is_the_same_each_time_and_shows_the_votes():
     assert words_of(answer) == Mentions(
         "Unsafe … 3 servers … leads term 1 … although it has voted for … leads term 1"
     )
+    assert words_of(answer) == Mentions("violates Election Safety")
     assert terms_with_two_leaders(replay(QUICK_CHANGE)) == [1]
     assert len(answer.cluster.server_ids) == 3
     assert not answer.cluster.config.client_sessions

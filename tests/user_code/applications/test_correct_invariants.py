@@ -109,3 +109,18 @@ def test_a_hunt_says_if_an_invariant_has_read_only_keys_that_never_existed(invar
         invariants=invariants, **application, seeds=2, cores=1, on_progress=lines.append
     )
     assert (lines[-1] == Mentions("no_debt … only keys that never existed … adda")) == is_named
+
+
+def stamp(store):
+    store["stamped_ms"] = store.now_ms
+
+
+def is_not_stamped_in_the_future(store):
+    return store.get("stamped_ms", 0) <= store.now_ms
+
+
+def test_an_invariant_has_the_time_of_the_entry_like_its_command():
+    cluster = Cluster(size=3, commands=[stamp], invariants=[is_not_stamped_in_the_future])
+    cluster.client().call("stamp")
+    assert cluster.client().get("stamped_ms") > 0
+    assert_no_violations(cluster)

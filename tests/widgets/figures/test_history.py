@@ -172,3 +172,17 @@ def test_two_writes_in_a_row_are_two_bars_with_different_texts():
     bars = traces(history_figure(cluster))["operations"]
     assert set(bars.marker.line.color).isdisjoint(bars.marker.color)
     assert bars.text[0] != bars.text[1]
+
+
+@pytest.mark.parametrize("fault, label", [(Cluster.crash, "down"), (Cluster.pause, "stopped")])
+def test_each_row_has_its_name_and_the_axis_ends_just_after_the_run(fault: Any, label: str):
+    cluster = Cluster(size=3)
+    cluster.client("C1").set("x", 1)
+    fault(cluster, cluster.followers[0])
+    cluster.client("C2").get("x")
+    layout = history_figure(cluster).layout
+    name_at = dict(zip(layout.yaxis.tickvals, layout.yaxis.ticktext, strict=True))
+    rows = {height: name for height, name in name_at.items() if height > 0}
+    assert rows == {0.5: "leader", 1.5: label, 2.5: "C1", 3.5: "C2"}
+    assert layout.yaxis.range[0] == len(rows)
+    assert cluster.now_ms + 0.1 < layout.xaxis.range[1] < 1.02 * cluster.now_ms

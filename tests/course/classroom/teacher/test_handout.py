@@ -119,6 +119,7 @@ def test_the_handout_has_what_is_assigned_and_nothing_private(
             )
         ),
     }
+    assert "Unpack `raft-lab.zip`" in Path("handout/README.md").read_text(encoding="utf-8")
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
     seed = Path("example/project-seed.txt").read_text(encoding="utf-8").strip()
     assert not any(private in texts for private in (seed, "Lovelace", "Liskov"))

@@ -4,7 +4,7 @@ import pytest
 
 from raftcore import Cluster
 from raftcore.vocabulary.events import MessageSent
-from raftcore.vocabulary.extension_messages import InstallSnapshotReply
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.reasons import Reason
 from widgets.views.ring.ring import flight
 from widgets.views.ring.words import message_word
@@ -42,3 +42,15 @@ def test_a_refused_snapshot_is_not_shown_as_an_accepted_one():
     assert (accepted["ok"], accepted["word"]) == (True, "ok")
     assert (refused["ok"], refused["word"]) == (False, "refused")
     assert refused["label"].endswith("term 3, the request's term is older")
+
+
+def test_only_a_snapshot_message_without_a_chunk_is_a_heartbeat():
+    cluster = Cluster(size=3, snapshot_every=2, snapshot_chunk_bytes=16)
+    cluster.isolate("S3")
+    for number in range(4):
+        cluster.client().set("stock", number)
+    cluster.run_for(1_000)
+    messages = [event.message for event in cluster.trace if type(event) is MessageSent]
+    pieces = [message for message in messages if type(message) is InstallSnapshot]
+    kinds = {(bool(piece.data), message_word(piece) == "heartbeat") for piece in pieces}
+    assert kinds == {(True, False), (False, True)}

@@ -34,7 +34,7 @@ from raftcore.formats.migrations.recordings import (
     warn_of_untyped_commands,
     with_recorded_snapshots,
 )
-from raftcore.formats.scenario import Scenario, check_scenario, listed_settings
+from raftcore.formats.scenario import Scenario, as_in_file, check_scenario, listed_settings
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.validation import check_actions, check_names
@@ -205,6 +205,7 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     # The column `what` has the kind of each message.
     words = {word for chunk in table.column("what").chunks for word in chunk.dictionary.to_pylist()}
     scenario = with_recorded_snapshots(header.scenario, header.version, words)
+    scenario = msgspec.structs.replace(scenario, config=as_in_file(scenario.config))
     return table, msgspec.structs.replace(header, scenario=scenario)
 
 

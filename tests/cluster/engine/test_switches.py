@@ -143,6 +143,27 @@ def test_the_guard_follows_pre_vote_in_a_loaded_scenario_and_in_a_bare_action():
     assert cluster.config.leader_guard
 
 
+@pytest.mark.parametrize("config", [Config(), Config(pre_vote=True), PRODUCTION], ids=repr)
+@pytest.mark.parametrize("pre_vote", [False, True])
+def test_a_switch_does_the_same_however_the_run_was_stored(config, pre_vote, tmp_path):
+    original = Cluster(size=3, config=config)
+    original.recording.save(tmp_path / "run.parquet")
+    copies = [
+        Cluster.from_scenario(Recording.load(tmp_path / "run.parquet").scenario),
+        Cluster.from_scenario(Scenario.from_json(original.scenario.to_json())),
+        Cluster.from_url(original.to_url("https://example.org/")),
+    ]
+    for cluster in copies:
+        cluster.set_config(pre_vote=pre_vote)
+        assert cluster.config.leader_guard == (pre_vote or config.leader_guard)
+
+
+def test_an_unknown_setting_is_offered_only_those_that_can_change():
+    with pytest.raises(ConfigError, match="pre_vote") as raised:
+        Cluster().set_config(config=PRODUCTION)
+    assert "sync_ms" not in str(raised.value)
+
+
 def test_a_switch_restarts_no_timer_and_reaches_stopped_and_new_servers():
     cluster = Cluster(size=3, seed=1)
     cluster.run_until_converged()

@@ -43,10 +43,32 @@ def elections_frame(rows: EventRows) -> pd.DataFrame:
             election.winner = event.server
             election.won_at_ms = event.at_ms
     ends_ms = _ends_of_candidacies(rows)
+    contested_terms = _contested_terms(rows)
     table_rows = [
-        _election_row(term, election, ends_ms.get(term)) for term, election in elections.items()
+        _election_row(term, election, ends_ms.get(term), term in contested_terms)
+        for term, election in elections.items()
     ]
     return intervals_to_frame(ELECTIONS, table_rows, "from_ms", "to_ms", rows.now_ms)
+
+
+def _contested_terms(rows: EventRows) -> set[Term]:
+    """The terms in which a server refused a candidate after it had voted for another (§5.2).
+
+    Candidates that only pass through the same term while they are cut off don't compete for votes.
+    """
+    votes: dict[ServerId, ev.VoteGranted] = {}  # of each server in its current term
+    terms = set()
+    for _, event in rows.events(ev.VoteGranted, ev.VoteDenied, ev.RoleChanged):
+        vote = votes.get(event.server)
+        if type(event) is ev.VoteGranted:
+            votes[event.server] = event
+        elif vote and type(event) is ev.RoleChanged and event.term > vote.term:
+            del votes[event.server]
+        elif vote and type(event) is ev.VoteDenied and not event.pre_vote:
+            is_for_rival = event.term == vote.term and event.candidate != vote.candidate
+            if is_for_rival:
+                terms.add(event.term)
+    return terms
 
 
 def _ends_of_candidacies(rows: EventRows) -> dict[Term, float]:
@@ -66,7 +88,9 @@ def _ends_of_candidacies(rows: EventRows) -> dict[Term, float]:
     return {term: at_ms for term, at_ms in ends_ms.items() if term not in candidates.values()}
 
 
-def _election_row(term: Term, election: _Election, ended_ms: float | None) -> dict[str, Any]:
+def _election_row(
+    term: Term, election: _Election, ended_ms: float | None, is_contested: bool
+) -> dict[str, Any]:
     return {
         "term": term,
         "from_ms": election.from_ms,
@@ -75,7 +99,7 @@ def _election_row(term: Term, election: _Election, ended_ms: float | None) -> di
         "winner": election.winner,
         "won_at_ms": election.won_at_ms,
         "to_ms": election.won_at_ms if election.winner else ended_ms,
-        "split": len(election.votes) > 1 and election.winner is None and ended_ms is not None,
+        "split": is_contested and election.winner is None and ended_ms is not None,
     }
 
 

@@ -10,6 +10,7 @@ import pandas as pd
 import pytest
 from helpers.in_memory_source import InMemorySource
 from helpers.recorded_runs import every_run, plain, run_of
+from solutions.plain_raft import PlainRaft
 
 from raftcore import PRODUCTION, Cluster, Config, Role, Scenario
 from raftcore.cluster.control.scripting import run_until_view
@@ -20,6 +21,31 @@ from raftcore.trace.fold import apply_event, empty_view
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.messages import Entry
+
+# ---- elections
+
+
+@pytest.mark.parametrize("node", [None, PlainRaft])
+@pytest.mark.parametrize("seed, gap_ms", [(0, 0), (1, 100), (2, 2_000)])
+def test_servers_that_stand_alone_in_the_same_terms_split_no_vote(seed, gap_ms, node) -> None:
+    cluster = Cluster(size=5, seed=seed, node=node)
+    cluster.run_until_converged()
+    for follower in cluster.followers[:2]:
+        cluster.isolate(follower)
+        cluster.run_for(gap_ms)
+    cluster.run_for(2_000)
+    elections = cluster.recording.elections.query("term > 1")
+    assert elections["candidates"].str.contains(" ").any()
+    assert not elections["split"].any()
+
+
+@pytest.mark.parametrize("node", [None, PlainRaft])
+def test_servers_that_all_vote_for_themselves_split_the_vote(node) -> None:
+    cluster = Cluster(size=3, node=node)
+    cluster.set_timers({"S1": 10, "S2": 10, "S3": 10})
+    cluster.run_until_elected()
+    assert list(cluster.recording.elections["split"]) == [True, False]
+
 
 # ---- pre-votes
 

@@ -262,6 +262,17 @@ def test_an_election_without_a_winner_ends_with_its_candidates_or_a_later_one(se
         assert (to_ms or inf) == (won_at_ms or end_ms)
 
 
+def test_a_vote_is_split_if_nobody_wins_and_a_rival_has_taken_a_vote(seed: int):
+    contested_terms = set()
+    for event, _, view in steps_of(seed, ev.VoteDenied):
+        voter = view.servers[event.server]
+        is_taken = voter.voted_for not in (None, event.candidate)
+        if is_taken and voter.current_term == event.term and not event.pre_vote:
+            contested_terms.add(event.term)
+    for term, winner, is_open, is_split in rows(seed, "elections", "term winner open split"):
+        assert is_split == (term in contested_terms and not winner and not is_open)
+
+
 def test_a_round_of_pre_votes_lasts_while_the_views_count_them(seed: int):
     expected = []
     open_rounds = {}

@@ -133,6 +133,24 @@ def test_an_entry_is_pending_only_while_a_log_has_it(seed: int):
             assert is_held == (status == "pending")
 
 
+def test_a_failed_entry_ends_with_its_last_copy_or_the_commit_of_its_rival(seed: int):
+    def has_copy(view, index: int, term: int) -> bool:
+        logs = [server.log.uncompacted() for server in view.servers.values()]
+        return any(index <= log.last_index and log.term_at(index) == term for log in logs)
+
+    removals = steps_of(seed, ev.LogTruncated, ev.Restarted, ev.SnapshotInstalled)
+    columns = "index term status from_ms to_ms"
+    for index, term, status, from_ms, to_ms in rows(seed, "entries", columns):
+        if status in ("overwritten", "lost"):
+            ends_ms = [
+                event.at_ms
+                for event, before, after in removals
+                if has_copy(before, index, term) and not has_copy(after, index, term)
+            ]
+            rival_ms, _ = first_commits(seed).get(index, (inf, None))
+            assert to_ms == max(from_ms, min([rival_ms, *ends_ms]))
+
+
 def test_an_entry_names_its_leader_and_what_applying_it_did(seed: int):
     roles = steps_of(seed, ev.RoleChanged)
     leaders = {event.term: event.server for event, _, _ in roles if event.role is Role.LEADER}

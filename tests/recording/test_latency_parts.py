@@ -10,6 +10,8 @@ from helpers.seeds import seeds
 from solutions.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Recording
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.messages import ClientReply, ClientRequest
 
 KEPT_RECORDINGS = sorted(Path(__file__).parents[1].glob("formats/written_by_*/*.parquet"))
 
@@ -48,6 +50,42 @@ def test_an_attempt_that_a_crash_destroyed_is_not_the_answered_one():
     last = cluster.recording.operations.iloc[-1]
     assert last["answer_ms"] < 100
     assert last["outage_ms"] > 1_000
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_an_answer_takes_no_longer_than_the_attempts_since_its_servers_crash(seed: int):
+    cluster = Cluster(size=3, seed=seed, sync_ms=20, loss=0.1)
+    cluster.start_workload(rate=50)
+    for _ in range(4):
+        cluster.run_for(700)
+        leader = cluster.leader or cluster.run_until_elected()
+        cluster.crash(*cluster.server_ids)
+        cluster.restart(*cluster.server_ids)
+        cluster.time_out(leader)  # so that it may be asked again for the same commands
+    cluster.run_for(700)
+
+    sent_ms = {}
+    received = {server: {} for server in cluster.server_ids}
+    earliest_ms = {}
+    answerable_ms = {}
+    for event in cluster.trace:
+        match event:
+            case ev.MessageSent(message=ClientRequest()):
+                sent_ms[event.id] = event.at_ms
+            case ev.MessageDelivered(message=ClientRequest(sequence_num=number)):
+                attempts = received[event.target].setdefault((event.source, number), [])
+                attempts.append(sent_ms[event.id])
+            case ev.Crashed():
+                received[event.server].clear()
+            case ev.MessageSent(message=ClientReply(sequence_num=number)):
+                earliest_ms[event.id] = min(received[event.source][event.target, number])
+            case ev.MessageDelivered(message=ClientReply()):
+                answerable_ms[event.target, event.at_ms] = earliest_ms[event.id]
+    answered = cluster.recording.operations.dropna(subset="latency_ms")
+    assert (answered["outage_ms"] > 0).any()
+    for command in answered.itertuples():
+        longest_ms = command.returned_at_ms - answerable_ms[command.client, command.returned_at_ms]
+        assert command.answer_ms <= longest_ms + 1e-9
 
 
 @pytest.mark.parametrize("config", [Config(), FIGURE_2, PRODUCTION])

@@ -428,3 +428,17 @@ def test_the_first_leader_of_a_term_has_won_its_election() -> None:
         )
     ).elections
     assert plain(elections[["winner", "won_at_ms"]]) == [("S1", 1.0)]
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_fault_hits_a_leader_even_if_that_was_replaced_without_knowing(seed: int):
+    cluster = Cluster(size=5, seed=seed, check_quorum=False)
+    cluster.isolate(cluster.run_until_elected())
+    cluster.run_until(lambda: len(cluster.view.leaders) == 2)
+    expected = {}
+    for server in cluster.server_ids:
+        expected[server] = server in cluster.view.leaders
+        cluster.set_disk(server, sync_ms=5)
+    assert sum(expected.values()) == 2
+    faults = cluster.recording.faults.query("kind == 'disk'")
+    assert dict(zip(faults["servers"], faults["hit_leader"], strict=True)) == expected

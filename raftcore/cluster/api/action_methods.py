@@ -12,7 +12,6 @@ from msgspec.structs import replace
 from raftcore._support.arguments import without_none
 from raftcore._support.natural_order import sorted_naturally
 from raftcore._support.reprs import short_repr
-from raftcore.arguments.keywords import refuse_unknown
 from raftcore.arguments.public import public_class
 from raftcore.arguments.scalars import check_bool
 from raftcore.arguments.server_names import (
@@ -37,7 +36,7 @@ from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import CHANGEABLE, Action, check_action
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Command
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import takes_settings
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.validation import check_server_arguments, flatten_groups, sorted_names
 
@@ -478,6 +477,7 @@ class ActionMethods(StateProperties):
         """
         self._act_now(actions.Heal(0.0))
 
+    @takes_settings
     def set_config(
         self,
         *,
@@ -519,7 +519,6 @@ class ActionMethods(StateProperties):
                 would change while a server runs your own Raft.
         """
         if fixed:
-            refuse_unknown("set_config", fixed.keys() - Config.__struct_fields__, CHANGEABLE)
             keywords = ", ".join(f"{name}={short_repr(value)}" for name, value in fixed.items())
             raise ConfigError(
                 f"{', '.join(fixed)} can't change during a run; start with Cluster({keywords}). "

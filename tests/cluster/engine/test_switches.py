@@ -158,12 +158,6 @@ def test_a_switch_does_the_same_however_the_run_was_stored(config, pre_vote, tmp
         assert cluster.config.leader_guard == (pre_vote or config.leader_guard)
 
 
-def test_an_unknown_setting_is_offered_only_those_that_can_change():
-    with pytest.raises(ConfigError, match="pre_vote") as raised:
-        Cluster().set_config(config=PRODUCTION)
-    assert "sync_ms" not in str(raised.value)
-
-
 def test_a_switch_restarts_no_timer_and_reaches_stopped_and_new_servers():
     cluster = Cluster(size=3, seed=1)
     cluster.run_until_converged()

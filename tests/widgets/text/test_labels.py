@@ -29,7 +29,7 @@ def test_no_sentence_of_a_run_begins_with_a_number(seed: int) -> None:
             assert not NUMBER_FIRST.search(text), text
 
 
-@pytest.mark.parametrize("folder", ["widgets/text", "widgets/views/narration", "explain"])
+@pytest.mark.parametrize("folder", ["widgets/text", "narration", "explain"])
 def test_no_recorded_wording_begins_a_sentence_with_a_number(folder: str) -> None:
     paths = list((ROOT / "tests" / folder / "golden").glob("*.txt"))
     assert paths

@@ -45,7 +45,9 @@ def frame_by_size() -> Iterator[Figure]:
         "log entries": _cluster_with(keys=FEW, entries=MANY),
     }
     for what, cluster in large.items():
-        ratio = _frame_s(cluster) / _frame_s(small.fork())
+        # They take turns, so that a change in the machine's speed affects both.
+        pairs_s = zip(_frames_s(cluster), _frames_s(small.fork()), strict=True)
+        ratio = median(large_s / small_s for large_s, small_s in pairs_s)
         yield Figure(f"A frame with {MANY:,} {what}, relative to {FEW}", ratio, "times")
 
 
@@ -67,9 +69,8 @@ def _cluster_with(keys: int, entries: int) -> Cluster:
     return cluster
 
 
-def _frame_s(cluster: Cluster) -> float:
-    """The median time of a frame, while one key after another is overwritten."""
-    times_s = []
+def _frames_s(cluster: Cluster) -> Iterator[float]:
+    """The time of each frame, while one key after another is overwritten."""
     keys = sorted(cluster.view.servers["S1"].encoded_store)
     random = Random(1)
     with Lab(cluster), Player.of(cluster).playhead.lock:
@@ -77,8 +78,7 @@ def _frame_s(cluster: Cluster) -> float:
         for number in range(WRITES):
             cluster.submit(f"SET {random.choice(keys)} {number}", client="C1")
             cluster.run_for(50)
-            times_s.append(processor_s(player.publish))
-    return median(times_s)
+            yield processor_s(player.publish)
 
 
 def undo() -> Iterator[Figure]:

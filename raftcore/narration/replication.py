@@ -445,6 +445,9 @@ def switched_to_snapshot(event: events.ProgressChanged, context: EventContext) -
             step += "" if sent.message.done else ", in pieces"
             message_id = sent.id
             break
+    progress = context.server(name).progress.get(follower)
+    if not message_id and progress and progress.state is FollowerState.SNAPSHOT:
+        return None  # A late reply has changed the indexes, but the snapshot was sent earlier.
     text = f"{name} {step}{futility_clause(name, follower, context)}. §7"
     if event.next_index <= context.after.servers[name].log.base_index:
         text = (

@@ -267,6 +267,19 @@ def test_what_is_told_of_random_runs_is_true(seed: int) -> None:
     assert_true(trace, Random(seed).sample(times, min(MOMENTS, len(times))))
 
 
+@pytest.mark.slow
+def test_what_is_told_of_a_follower_that_waits_for_a_snapshot_is_true() -> None:
+    """A late reply can change such a follower's progress, although nothing is sent."""
+    moments = 0
+    for seed in range(6):
+        trace = run_of(seed).trace
+        changes = [event for event in trace if isinstance(event, ev.ProgressChanged)]
+        times = {change.at_ms for change in changes if change.state == "snapshot"}
+        assert_true(trace, sorted(times))
+        moments += len(times)
+    assert moments >= 5
+
+
 def latest(cluster: Cluster) -> Narration:
     return narrate(cluster.trace, len(cluster.trace))
 

@@ -130,7 +130,7 @@ def test_an_unsafe_change_ends_at_two_leaders_a_lost_command_or_a_wrong_answer(n
         assert headline == Mentions(f"leader in term {terms_with_two_leaders(cluster)[0]}")
     elif "Linearizability" in headline:
         key = lost_keys(cluster)[0]
-        assert headline == Mentions(f"{key} is absent … SET {key} 1 has succeeded")
+        assert headline == Mentions(f"{key} has no value … before … SET {key} 1 … carried out")
     else:
         assert headline == Mentions(f"index {losses[0].index}")
     assert all(loss.at_ms == cluster.now_ms for loss in losses), "it runs on after a harm"

@@ -208,7 +208,7 @@ def test_otter_gives_our_points_whatever_the_file_is_called(tmp_path: Path) -> N
     assert otter_points(tmp_path / "results.json") == 20
 
     guide = (ROOT / "docs/teach/autograders.md").read_text(encoding="utf-8")
-    [loop] = re.findall(r"(?s)mkdir results.*?done", guide)
+    [loop] = re.findall(r"(?s)mkdir results current.*?done", guide)
     run("bash", "-c", loop, folder=tmp_path)
     assert {file.stem: otter_points(file) for file in tmp_path.glob("results/*")} == points
 
